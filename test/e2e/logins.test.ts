@@ -242,7 +242,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
       expect(await signersOf("cellar")).toEqual(taken());
     });
 
-    it("retires their node, once that admin has seen them all", async () => {
+    it("retires their node, and signs only those that the admin has seen", async () => {
       const login = await logIn(second, await newUser("nora", "admin"));
       await setUp(second, login, "shed");
       const { page } = await openAsAdmin(cleanup, browser, first, { path: "/nodes" });
@@ -257,15 +257,8 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
       await setUp(second, login, "unseen");
       await second.kill("SIGKILL");
       await button(page, "Revoke node").click();
-      await page.getByText("has changed since you saw the plan").waitFor();
-      await page.getByText("Scheduled job unseen").waitFor();
-      await expectFits(page, "retirement-refused");
-      expect(await signersOf("unseen")).toEqual(["nora", "nora"]);
-
-      await page.locator("[type=password]").fill(first.access.password);
-      await button(page, "Revoke node").click();
       await page.getByRole("table", { name: "Nodes" }).waitFor();
-      expect([await signersOf("shed"), await signersOf("unseen")]).toEqual([taken(), taken()]);
+      expect([await signersOf("shed"), await signersOf("unseen")]).toEqual([taken(), ["nora", "nora"]]);
     });
   });
 });

@@ -195,12 +195,12 @@ describe("a disabled user", () => {
       const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.write(id, write))));
       return codes.every((code) => code === "UNAUTHENTICATED") && (await withSession()).status === 401;
     });
-    // Her earlier requests are no longer granted, but her existing grants remain until someone revokes them.
+    // Her earlier requests are no longer granted, and her existing grants pass to the admin.
     const admin = clientOf(second);
     await clientOf(first).gpio.release(pump.id, { token: tokenOf(pump) });
     expect(
       (await admin.gpio.list()).items.map(({ resource, holder }) => [resource, holder.userName]),
-    ).toEqual([["GPIO17", "olga"]]);
+    ).toEqual([["GPIO17", first.access.userName]]);
     expect((await admin.gpio.get(id)).observed.value?.level).toBe("high");
     await admin.gpio.release(id, { force: true });
     const next = await reserveInput(admin, owner, "GPIO17");

@@ -10,6 +10,7 @@ export function userEvidence(
   const requesterOf = (principal: Principal): Requester => ({
     userName: principal.userName,
     userId: principal.userId,
+    credentialId: principal.credentialId,
     refusal: (access) => authorize(principal, access),
   });
   return {

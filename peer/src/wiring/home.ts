@@ -82,7 +82,7 @@ export function createHomeFeatures(
     rulesStarted: () => rules.started(),
     catchUpOnTemplate: (name) => templates.catchUp(name),
     alarms: () => rules.alarms,
-    userMay: (userId, access) => userMay(member, userId, access),
+    userMay: (userId, access) => isRetired(member, userId) || userMay(member, userId, access),
     ruleUses: () => rules.uses(),
     rules: {
       blocks: (removedNode) => rules.blocks(removedNode),
@@ -96,7 +96,7 @@ export function createHomeFeatures(
     reportUrls: {
       signer: devicesContext.signer,
       apiUrls: () => member.expectedApiUrls(),
-      isActiveUser: (id) => isActiveUser(member, id),
+      isActiveUser: (id) => isActiveUser(member, id) || isRetired(member, id),
     },
   });
   const bootLevels: BootLevelsFeature = bootLevelsFeature(context(manifests.machine), {
@@ -177,8 +177,13 @@ function drivesOwnHeader({ config: { gpioChip, pigpiod } }: Member): boolean {
   return !gpioChip && /^(127\.[\d.]+|localhost|\[::1\]):/.test(pigpiod);
 }
 
+/** What such a user has set up goes on, even if its node was off and so missed the takeover. */
+function isRetired({ trust }: Member, userId: string): boolean {
+  return trust.view.formerUsers?.get(userId) === "retired";
+}
+
 function isActiveUser({ trust }: Member, id: string): boolean {
-  return [...trust.view.users.values()].some((user) => user.id === id && !user.disabled && !user.deleted);
+  return trust.view.users.get(id)?.disabled === false;
 }
 
 function userMay(member: Member, userId: string, access: Access): boolean {

@@ -50,6 +50,13 @@ export interface Acting
     Pick<CallContext, "beginChange" | "isDryRun">,
     Pick<ActingUser, "beforeRemoval"> {
   readonly principal: Principal;
+  /** For a request that withdraws access: whether a thief may have used that. */
+  readonly stolen?: boolean;
+}
+
+/** The fields that revoke an API token or client certificate. */
+export function revocationBy({ stolen }: Acting): { readonly revoked: true; readonly stolen?: true } {
+  return { revoked: true, ...(stolen === true && { stolen }) };
 }
 
 /** Decides whether a principal has a right. @returns undefined if so, otherwise the reason as a sentence */

@@ -145,8 +145,10 @@ function takingOver(
   request: contract.Takeover,
   { by, call }: { readonly by: Acting; readonly call: CallContext },
 ): Acting {
-  if (takeOver === undefined || removal === null || contract.isStolen(request)) return by;
-  return { ...by, beforeRemoval: (caller) => takeOver({ ...removal, planId: request.planId }, call, caller) };
+  const stolen = contract.isStolen(request);
+  if (takeOver === undefined || removal === null || stolen) return { ...by, stolen };
+  const { planId } = request;
+  return { ...by, stolen, beforeRemoval: (caller) => takeOver({ ...removal, planId }, call, caller) };
 }
 
 function removalProcedures(components: SecurityProceduresComponents): Implementation[] {
@@ -315,6 +317,7 @@ function local<Input extends z.ZodObject, Output extends z.ZodType>(
 export class LocalRequester implements Requester {
   readonly userName: string;
   readonly userId: string | null;
+  readonly credentialId: string;
   readonly acting: Acting;
   readonly credentials: PresentedCredentials;
   readonly #authorize: Authorize;
@@ -322,6 +325,7 @@ export class LocalRequester implements Requester {
   constructor(acting: Acting, credentials: PresentedCredentials, authorize: Authorize) {
     this.userName = acting.principal.userName;
     this.userId = acting.principal.userId;
+    this.credentialId = acting.principal.credentialId;
     this.acting = acting;
     this.credentials = credentials;
     this.#authorize = authorize;

@@ -77,9 +77,15 @@ export interface SignedRecordSource {
   list(): Promise<readonly SignedRecord[]>;
 }
 
-/** An object that has no signature, but works only while the user who made it is active. */
+/** An object that has no signature, but belongs to a user. It stops if their access ends as stolen. */
 export interface OwnedObject extends Pick<SignedRecord, "description" | "rights"> {
   readonly kind: string;
+  /** Set if it also stops with a user of whom nobody has said that. With `rights`, it stops when they lose one, too. */
+  readonly needsUser?: "active" | "rights";
+  /** The API token or client certificate whose theft stops it. */
+  readonly credentialId?: string | undefined;
+  /** Why it cannot be taken over. */
+  readonly obstacle?: string | null;
   /** Makes the caller its owner, and changes nothing else. @throws MeshError PERMISSION_DENIED, UNAVAILABLE */
   takeOver(call: CallContext): Promise<void>;
 }

@@ -9,13 +9,14 @@ interface Components extends Pick<DevicesContext, "calls"> {
   readonly catalog: Pick<DeviceCatalog, "entries">;
 }
 
-/** A formula or text reads its inputs with its author's rights, so it stops with that user. */
+/** A formula or text reads its inputs with its author's rights, so it stops when they lose those. */
 export function formulasOwnedBy({ calls, catalog }: Components, userId: string): OwnedObject[] {
   return catalog
     .entries()
     .filter(({ record }) => record.author === userId)
     .map(({ node, record: { name, settings } }) => ({
       kind: "formula",
+      needsUser: "rights",
       description: `${settings.text === undefined ? "Formula of the sensor" : "Text of the output"} ${name}`,
       rights: [{ verb: "update", resource: "devices", name }, ...authorsInputsOf(settings).map(seeing)],
       takeOver: async (call) => {

@@ -75,6 +75,7 @@ export class ReportUrlRecovery {
           },
         }) => ({
           kind: "report-url",
+          needsUser: "active",
           description: `Report URL of the sensor ${name}`,
           rights: ["devices", "device-readings"].map((resource) => ({ verb: "update", resource, name })),
           takeOver: async (call) => {

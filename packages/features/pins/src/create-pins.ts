@@ -45,7 +45,7 @@ export interface PinMachine {
 }
 
 export interface PinsComponents
-  extends Pick<PinOwnerComponents, "evidence" | "knowsUser" | "events" | "seal" | "random">,
+  extends Pick<PinOwnerComponents, "evidence" | "knowsUser" | "events" | "seal" | "random" | "thefts">,
     Pick<AgreedSettingsComponents, "calls" | "signatures" | "signer" | "isMember" | "trust">,
     Pick<GpioUseCaseComponents, "procedures" | "nodes" | "now" | "clock" | "logger"> {
   readonly machine: PinMachine;

@@ -13,7 +13,7 @@ export type PinEvents = (
   options: PinEventOptions,
 ) => Promise<Pick<PinEventSubscription, "close" | "start" | "take">>;
 
-export interface PinsFeature extends MemberPins, Pick<Feature, "healthChecks"> {
+export interface PinsFeature extends MemberPins, Pick<Feature, "healthChecks" | "ownedBy"> {
   readonly local: LocalPins & Pick<MemberPins, "waitReason">;
   readonly remote: RemotePins;
   readonly pinEvents: PinEvents;
@@ -43,6 +43,14 @@ export function pinsFeature(
         const user = userByName(trust.view, userName);
         return user === undefined || user.disabled ? undefined : { userId: user.id };
       },
+      thefts: {
+        covers({ credentialId = "", holder }) {
+          const { apiTokens, clientCertificates, formerUsers } = trust.view;
+          const credential = apiTokens.get(credentialId) ?? clientCertificates.get(credentialId);
+          return credential?.stolen === true || formerUsers?.get(holder.userId ?? "") === "stolen";
+        },
+        observe: (listener) => trust.observe(listener),
+      },
       now: (id) => (id === undefined ? trust.now() : trust.clock.nowAt(id)),
     },
     { bootEpoch },
@@ -53,6 +61,11 @@ export function pinsFeature(
       const detail = pins.waitReason();
       return detail === undefined ? [] : [{ name: "outputs", ok: false, detail }];
     },
+    ownedBy: async (userId) =>
+      (await import("./owned-reservations.ts")).reservationsOwnedBy(
+        { ...context, nodes: membership },
+        userId,
+      ),
     local: { ...localPins(context, pins.own, stopEvents), waitReason: pins.waitReason },
     remote: remotePins(context),
     async pinEvents(options) {

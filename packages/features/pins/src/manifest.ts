@@ -45,7 +45,7 @@ export const manifest = defineManifest({
     "gpio.reservation.waiting": meshEvent(reservationData, (data) =>
       info(`put ${data.holder} in the queue for ${pinLabel(data)}`),
     ),
-    /** `reason` is `released`, `expired`, `watchdog`, `preempted`, `forced`, `gave up waiting`, `not restored` or `old card`. */
+    /** `reason` is `released`, `expired`, `watchdog`, `preempted`, `forced`, `gave up waiting`, `not restored`, `stolen` or `old card`. */
     "gpio.reservation.ended": meshEvent(
       { ...reservationData, reason: z.string(), by: z.string() },
       ({ holder, reason, by, ...pin }) =>

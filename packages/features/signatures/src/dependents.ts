@@ -13,7 +13,10 @@ export interface DependentsComponents extends Pick<FeatureContext, "now" | "trus
 }
 
 /** A signed record or an owned object. */
-export interface Holding extends Readonly<Dependent>, OwnedObject, Pick<SignedRecord, "role"> {
+export interface Holding
+  extends Readonly<Dependent>,
+    Pick<OwnedObject, "rights" | "takeOver">,
+    Pick<SignedRecord, "role"> {
   /** Changes with its content. */
   readonly id: string;
 }
@@ -39,15 +42,31 @@ export async function holdingsOf(
     for (const record of await source.list().catch(note))
       holdings.push(...(holdingOf(components, loss, source, record) ?? []));
   }
-  for (const { disabled, id: userId } of loss.users) {
-    // The user may have been disabled after a theft.
-    const obstacle = disabled ? "its user is already disabled" : null;
-    for (const owned of await components.ownedBy(userId).catch(note)) {
-      if (loss.takesRights(userId, owned))
-        holdings.push({ ...owned, id: `${owned.kind} ${owned.description}`, stops: true, obstacle });
-    }
+  for (const owner of loss.owners) {
+    for (const owned of await components.ownedBy(owner.id).catch(note))
+      holdings.push(...(ownedHoldingOf(components, loss, owner, owned) ?? []));
   }
   return { holdings, unlisted };
+}
+
+function ownedHoldingOf(
+  { trust }: DependentsComponents,
+  loss: AccessLoss,
+  owner: AccessLoss["owners"][number],
+  owned: OwnedObject,
+): [Holding] | undefined {
+  const { kind, stolen = false } = loss.removal;
+  const holding = { ...owned, id: `${owned.kind} ${owned.description}`, unsigned: true } as const;
+  if (loss.revokes(owned.credentialId))
+    return [{ ...holding, stops: stolen, obstacle: "it stays with its user" }];
+  if (!loss.takesRights(owner.id, owned)) return undefined;
+  // The user may have been disabled after a theft.
+  const hasLapsed = owner.disabled && trust.view.formerUsers?.get(owner.id) !== "retired";
+  const stops =
+    kind === "user" ? stolen || (hasLapsed && owned.needsUser !== undefined) : owned.needsUser === "rights";
+  return [
+    { ...holding, stops, obstacle: hasLapsed ? "its user is already disabled" : (owned.obstacle ?? null) },
+  ];
 }
 
 function holdingOf(

@@ -18,7 +18,12 @@ export function signaturesFeature(
   context: Pick<FeatureContext, "clock" | "logger" | "nodes" | "now" | "signatures" | "trust">,
   { ownedBy, sources }: SignaturesPorts,
 ): SignaturesFeature {
-  const removals = async () => new (await import("./removals.ts")).Removals({ ...context, ownedBy, sources });
+  let loaded: Removals | undefined;
+  async function removals(): Promise<Removals> {
+    const module = await import("./removals.ts");
+    loaded ??= new module.Removals({ ...context, ownedBy, sources });
+    return loaded;
+  }
   const list = async () => new (await import("./signature-list.ts")).SignatureList({ ...context, sources });
   let checkLapses: ProblemSource["onRequest"];
   return {

@@ -41,6 +41,28 @@ export class AccessLoss {
     return this.removal.kind === "role" && this.users.length === 0;
   }
 
+  /** The users whose objects may be affected. */
+  get owners(): readonly User[] {
+    const { apiTokens, clientCertificates, users } = this.#view;
+    const { id, kind } = this.removal;
+    if (kind === "role") return this.users;
+    const owner = users.get((apiTokens.get(id) ?? clientCertificates.get(id))?.user ?? id);
+    return owner === undefined ? [] : [owner];
+  }
+
+  /** Whether an API token or client certificate of one of `owners` is revoked. */
+  revokes(credentialId: string | undefined): boolean {
+    const { apiTokens, clientCertificates } = this.#view;
+    const { ends = [], id, keeps } = this.removal;
+    if (credentialId === undefined || credentialId === keeps) return false;
+    // Of all changes of a user, only a logout revokes them. A reset replaces the key that has signed the tokens.
+    const isLogout = ends.includes("client-certificate");
+    return (
+      credentialId === id ||
+      (isLogout && (apiTokens.has(credentialId) || clientCertificates.has(credentialId)))
+    );
+  }
+
   /** The authors that a record's signature loses. */
   authorsOf(record: Needs & Pick<SignedRecord, "isBoundToNode" | "signature">): Author[] {
     const claims = readClaims(record.signature);

@@ -55,6 +55,7 @@ function start(adasSignature = signatureOf("ada", "kitchen")) {
       }).map(([name, rules]) => [name, { rules }]),
     ),
     apiTokens: new Map([["deploy", token]]),
+    clientCertificates: new Map(),
     members: new Set(["kitchen", "shed"]),
     revocations: new Set(),
   };
@@ -96,6 +97,7 @@ function start(adasSignature = signatureOf("ada", "kitchen")) {
     broken,
     owned,
     planned,
+    records,
     removals,
     takeOver,
     taken,
@@ -148,6 +150,19 @@ describe("the plan of a removal", () => {
       expect(await planned(removal)).toEqual(["note stays", "job stays"]);
     },
   );
+
+  it.each([
+    ["user", BOB, ["pin stays", "other pin stays"]],
+    ["stolen user", { ...BOB, stolen: true }, ["pin stops", "other pin stops"]],
+    ["token", TOKEN, ["pin stays"]],
+    ["stolen token", { ...TOKEN, stolen: true }, ["pin stops"]],
+    ["logout after a theft", { ...removalOfTokens("bob"), stolen: true }, ["pin stops"]],
+  ])("says of each owned object whether it stops with a %s", async (_what, removal, expected) => {
+    const { owned, planned } = start();
+    const pin = { kind: "reservation", rights: [], takeOver: down };
+    owned.push({ ...pin, description: "pin", credentialId: "deploy" }, { ...pin, description: "other pin" });
+    expect((await planned(removal)).filter((line) => line.includes("pin"))).toEqual(expected);
+  });
 
   it("leaves out the token that a logout keeps, and its records", async () => {
     const { add, planned } = start();
@@ -209,16 +224,40 @@ describe("a takeover", () => {
   });
 
   it.each([BOB, RETIRED])(
-    "signs nothing if a record was added after the plan for a $kind",
+    "leaves out a record that was added after the plan for a $kind",
     async (removal) => {
       const { ada, add, removals, takeOver, taken } = start();
-      add("rule");
+      add("rule", { stopsWith: USER });
       const planId = (await removals.plan(removal, ada)).id;
       add("back door");
-      await expect(takeOver({ ...removal, planId })).rejects.toThrow("has changed since you saw the plan");
-      expect(taken).toEqual([]);
+      await takeOver({ ...removal, planId });
+      expect(taken).toEqual(["rule"]);
     },
   );
+
+  it("is refused if a record that was added after the plan would stop", async () => {
+    const { ada, add, removals, takeOver, taken } = start();
+    add("view");
+    const planId = (await removals.plan(BOB, ada)).id;
+    add("frost guard", { stopsWith: USER });
+    await expect(takeOver({ ...BOB, planId })).rejects.toThrow("has changed since you saw the plan");
+    expect(taken).toEqual([]);
+  });
+
+  it("goes ahead if a record has gone since the plan", async () => {
+    const { ada, add, records, removals, takeOver, taken } = start();
+    for (const key of ["rule", "job"]) add(key, { stopsWith: USER });
+    const planId = (await removals.plan(BOB, ada)).id;
+    records.pop();
+    await takeOver({ ...BOB, planId });
+    expect(taken).toEqual(["rule"]);
+  });
+
+  it("lets users remove themselves whose objects go on without them", async () => {
+    const { owned, takeOver } = start(signatureOf("bob", "kitchen"));
+    owned.push({ kind: "formula", description: "sum", needsUser: "rights", rights: [], takeOver: down });
+    await expect(takeOver(BOB)).resolves.toBeUndefined();
+  });
 
   it("does not revive an object of a user who was disabled before", async () => {
     const { bob, owned, takeOver, taken } = start();

@@ -14,10 +14,13 @@ type Sign = CallContext["signIntent"];
 
 /** The digest of no record, for a signature that is only inspected. */
 const NO_DIGEST = "0".repeat(64);
+const MAX_SHOWN_PLANS = 16;
 
 /** Shows what depends on access that is about to end, and takes that over first. */
 export class Removals {
   readonly #components: RemovalsComponents;
+  /** The ids of the records that each recent plan has offered for a takeover. */
+  readonly #shown = new Map<string, readonly string[]>();
 
   constructor(components: RemovalsComponents) {
     this.#components = components;
@@ -28,14 +31,19 @@ export class Removals {
     this.#requireKnown(removal);
     const { holdings: all, unlisted } = await holdingsOf(this.#components, removal);
     const holdings = all.filter((holding) => mayTakeOver(call, holding));
-    const items = holdings.map(({ description, kind, obstacle, stops }) => ({
+    const items = holdings.map(({ description, kind, obstacle, stops, unsigned }) => ({
       kind,
       description,
       stops,
+      ...(unsigned && { unsigned }),
       obstacle,
     }));
+    const offered = offeredIn(holdings);
+    const id = planIdOf(offered);
+    this.#shown.set(id, offered);
+    for (const old of [...this.#shown.keys()].slice(0, -MAX_SHOWN_PLANS)) this.#shown.delete(old);
     return {
-      id: planIdOf(holdings),
+      id,
       items: [...items, ...endingTokens(this.#components, removal, call)],
       unlisted,
     };
@@ -51,9 +59,7 @@ export class Removals {
   async takeOver(removal: Removal & Takeover, call: CallContext, signWithPassword: Sign): Promise<void> {
     const { holdings, unlisted } = await holdingsOf(this.#components, removal);
     const allowed = holdings.filter((holding) => mayTakeOver(call, holding));
-    // The user or node that is being removed could otherwise slip in a job, and have it signed unseen.
-    if (removal.planId !== undefined && removal.planId !== planIdOf(allowed)) throw planHasChanged();
-    const wanted = allowed.filter(({ obstacle }) => obstacle === null);
+    const wanted = this.#seenAmong(allowed, removal.planId).filter(({ obstacle }) => obstacle === null);
     const signIntent = await this.#signer(removal, wanted, call, signWithPassword);
     // A user who gives up their own rights locks nobody out, so that can wait until it stops nothing.
     if (signIntent === undefined && wanted.some(({ stops }) => stops))
@@ -68,6 +74,20 @@ export class Removals {
         { id: removal.id, failures },
         "Some records were not taken over, and will lapse",
       );
+  }
+
+  /**
+   * Leaves out the records that are newer than the plan. Whoever is being removed could otherwise slip in a job, and have it signed unseen.
+   *
+   * @throws MeshError FAILED_PRECONDITION if one of them would stop, because it may be a frost guard that was just edited
+   */
+  #seenAmong(holdings: readonly Holding[], planId: string | undefined): readonly Holding[] {
+    const offered = offeredIn(holdings);
+    if (planId === undefined || planId === planIdOf(offered)) return holdings;
+    const seen = new Set(this.#shown.get(planId));
+    const unseen = new Set(offered.filter((id) => !seen.has(id)));
+    if (holdings.some(({ id, stops }) => stops && unseen.has(id))) throw planHasChanged();
+    return holdings.filter(({ id }) => !unseen.has(id));
   }
 
   #requireKnown({ id, kind }: Removal): void {
@@ -112,9 +132,13 @@ function mayTakeOver({ requester }: CallContext, { rights }: Holding): boolean {
   return refusalOf(requester, rights) === undefined;
 }
 
-function planIdOf(holdings: readonly Holding[]): string {
-  const ids = holdings.filter(({ obstacle }) => obstacle === null).map(({ id }) => id);
-  return hash("sha256", JSON.stringify(ids.sort())).slice(0, 24);
+/** Objects without a signature run nobody's commands, so they need no review. */
+function offeredIn(holdings: readonly Holding[]): string[] {
+  return holdings.filter(({ obstacle, unsigned }) => obstacle === null && !unsigned).map(({ id }) => id);
+}
+
+function planIdOf(offered: readonly string[]): string {
+  return hash("sha256", JSON.stringify(offered.toSorted())).slice(0, 24);
 }
 
 async function takeOverEach(holdings: readonly Holding[], call: CallContext): Promise<string[]> {

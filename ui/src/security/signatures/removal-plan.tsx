@@ -54,8 +54,8 @@ interface TakeoverChoice {
 
 /** For a dialog that withdraws access. It never keeps the dialog from being submitted. */
 export function useTakeover(removal: Removal | null): TakeoverChoice {
-  const plan = useRemovalPlan(removal);
   const [stolen, setStolen] = useState(false);
+  const plan = useRemovalPlan(removal !== null && stolen ? { ...removal, stolen } : removal);
   // Most changes of a role take nothing from anybody.
   const isShown = removal !== null && (removal.kind !== "role" || (plan.value?.items.length ?? 0) > 0);
   const planned = isShown && plan.value !== null ? { planId: plan.value.id } : {};

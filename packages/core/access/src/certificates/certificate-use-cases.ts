@@ -30,7 +30,7 @@ import {
   waitingRequests,
 } from "@pi-controller/trust";
 import { credentialState } from "../authentication/principal.ts";
-import type { Acting } from "../caller.ts";
+import { type Acting, revocationBy } from "../caller.ts";
 import { certificateLoginSeed, loginKeyOf } from "../tokens/login-key.ts";
 import { withOwnAuthority } from "../users/user-rules.ts";
 
@@ -217,7 +217,9 @@ export class CertificateUseCases {
       await acting.beforeRemoval?.(authority.user);
       const version = trust.nextVersion(`client-certificate/${fingerprint}`);
       const issuedAt = new Date(trust.now()).toISOString();
-      await trust.publish([trust.sign({ ...certificate, version, issuedAt, revoked: true }, [authority])]);
+      await trust.publish([
+        trust.sign({ ...certificate, version, issuedAt, ...revocationBy(acting) }, [authority]),
+      ]);
     });
   }
 

@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/trust";
 import { findApiToken } from "../authentication/bearer.ts";
 import { credentialState } from "../authentication/principal.ts";
-import type { Acting, PresentedCredentials } from "../caller.ts";
+import { type Acting, type PresentedCredentials, revocationBy } from "../caller.ts";
 import type { LoginList, LoginView, LogoutRequest, LogoutResult } from "../contract/index.ts";
 import type { ValidSignatures } from "../tokens/carry-over.ts";
 import { earlyExpiry } from "../tokens/early-expiry.ts";
@@ -121,7 +121,7 @@ export class MeshLogins {
     const logout = trust.sign({ kind: "logout", user: user.id, exceptSession, version }, [key]);
     const revocations = revoked.map((credential) => {
       const { version: _, issuedAt: __, ...content } = credential;
-      return trust.sign({ ...content, revoked: true }, [key]);
+      return trust.sign({ ...content, ...revocationBy(caller) }, [key]);
     });
     await trust.publish([logout, ...revocations]);
     await store.sync();

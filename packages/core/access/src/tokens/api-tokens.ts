@@ -22,7 +22,7 @@ import {
   withAuthority,
 } from "@pi-controller/trust";
 import { type ApiToken, credentialState } from "../authentication/principal.ts";
-import type { Acting } from "../caller.ts";
+import { type Acting, revocationBy } from "../caller.ts";
 
 export interface ApiTokensComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "now" | "clock">;
@@ -119,7 +119,7 @@ export class ApiTokens {
     await acting.beforeRemoval?.(caller);
     const { trust } = this.#components;
     const { version: _, issuedAt: __, ...content } = token;
-    await trust.publish([trust.sign({ ...content, revoked: true }, [key])]);
+    await trust.publish([trust.sign({ ...content, ...revocationBy(acting) }, [key])]);
   }
 
   #requireRoom(userId: string): void {

@@ -171,7 +171,7 @@ export class Users {
         const current = this.#require(id);
         return isKeeper(current) || current.unconfirmedDemotion
           ? this.#removeAdmin(id, authority, acting)
-          : this.#restate(removed(current), undefined, authority);
+          : this.#restate(withTheft(removed(current), current, acting), undefined, authority);
       });
       this.#tell(user, "removed", acting);
     });
@@ -214,7 +214,7 @@ export class Users {
         manual: "guides/users#change-or-reset-a-password",
       });
     }
-    const changed = changedUser(before, change, trust);
+    const changed = withTheft(changedUser(before, change, trust), before, acting);
     requireRoles(changed.roles, trust.view, before.roles);
     requireFreeSubject(change.oidcSubject ?? null, trust.view, id);
     requireAdmin(trust.view, changed);
@@ -245,7 +245,8 @@ export class Users {
     if (overdue.length > 0) await trust.publish(overdue);
     const before = this.#require(id);
     const change = { roles: before.roles.filter((role) => role !== "admin"), disabled: true };
-    const demoted = await this.#restate(changedUser(before, change, trust), undefined, authority);
+    const disabled = withTheft(changedUser(before, change, trust), before, acting);
+    const demoted = await this.#restate(disabled, undefined, authority);
     const confirmed = await this.#confirmDemotion(demoted, authority, removed);
     if (typeof confirmed !== "string") return confirmed;
     const what = describeChange(before, demoted, false);
@@ -381,4 +382,10 @@ export class Users {
 
 function removed(user: User): User {
   return { ...user, deleted: true, oidcSubject: null };
+}
+
+/** Records whether the access that ends was stolen, for the nodes that are off. A later step can add a theft, but not deny one. */
+function withTheft({ stolen: _, ...user }: User, before: User, acting: Acting): User {
+  const stolen = before.disabled && acting.stolen !== true ? before.stolen : acting.stolen;
+  return (user.disabled || user.deleted) && stolen !== undefined ? { ...user, stolen } : user;
 }

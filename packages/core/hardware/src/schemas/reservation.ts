@@ -125,6 +125,8 @@ export const reservationRecordSchema = z.object({
   keep: z.boolean(),
   /** The user who reserved it. */
   holder: holderSchema,
+  /** The session, API token or certificate with which it was requested, until it is handed over. */
+  credentialId: z.string().max(128).optional(),
   /** Whether it has the pin, or is in the queue. */
   state: z.enum(["granted", "waiting"]),
   /** Null while it waits. */
@@ -178,7 +180,7 @@ export type DesiredRecord = z.infer<typeof desiredRecordSchema>;
 
 /** A reservation as the API returns it. */
 export const gpioViewSchema = z.object({
-  ...reservationRecordSchema.omit({ requestKey: true }).shape,
+  ...reservationRecordSchema.omit({ credentialId: true, requestKey: true }).shape,
   /** The id of the node that has the pin. */
   node: nodeIdSchema,
   /** That node's name. */

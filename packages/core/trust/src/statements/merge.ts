@@ -234,7 +234,7 @@ function isInEffect<S extends Mergeable>(part: Part<S>, value: PartValue<S>, mer
 
 /** Ends the logins of each side that has missed a withdrawal, however high its version is. */
 function withLogins(merged: User, sources: readonly User[]): User {
-  const { unconfirmedDemotion: _, ...user } = merged;
+  const { stolen: _stolen, unconfirmedDemotion: _, ...user } = merged;
   const latest = Math.max(...sources.map(({ sessionsSince = 1 }) => sessionsSince));
   const outdated = sources.filter(
     ({ disabled, oidcSubject, sessionsSince = 1, signingKey }) =>
@@ -251,7 +251,15 @@ function withLogins(merged: User, sources: readonly User[]): User {
     version: Math.max(user.version, sessionsSince),
     ...(sessionsSince > 1 && { sessionsSince }),
     ...(isDemoted && { unconfirmedDemotion: true }),
+    ...((user.deleted || user.disabled) && theftIn(sources)),
   };
+}
+
+/** A theft that one side knows of counts, and a retirement only if all sides agree. */
+function theftIn(sources: readonly User[]): Pick<User, "stolen"> {
+  const ended = sources.filter(({ deleted, disabled }) => deleted || disabled);
+  if (ended.some(({ stolen }) => stolen === true)) return { stolen: true };
+  return ended.length > 0 && ended.every(({ stolen }) => stolen === false) ? { stolen: false } : {};
 }
 
 function isSameEdit(one: Edit, other: Edit): boolean {

@@ -213,6 +213,8 @@ export const userSchema = statement("user", {
   sessionsSince: z.int().min(1).optional(),
   /** Set on a former admin until a majority of the members has the demotion. */
   unconfirmedDemotion: z.literal(true).optional(),
+  /** Whether a disabled or deleted user's access was stolen. Absent if nobody has said so. */
+  stolen: z.boolean().optional(),
   lineage,
 });
 
@@ -324,6 +326,7 @@ export const apiTokenSchema = statement("api-token", {
   /** The node on which the token was created and shown. Revoking that node also revokes the token. */
   node: nodeIdSchema,
   revoked: z.boolean(),
+  stolen: z.literal(true).optional(),
   datedBy: datedBySchema.optional(),
 });
 
@@ -378,6 +381,7 @@ export const clientCertificateSchema = statement("client-certificate", {
    */
   loginKey: bytes(32).optional(),
   revoked: z.boolean(),
+  stolen: z.literal(true).optional(),
 });
 
 /** Keeps a `credential-use` within the size limit of a statement. */

@@ -55,6 +55,8 @@ export interface TrustView {
   readonly users: ReadonlyMap<UserId, StatementOf<"user">>;
   /** The names of deleted users, to attribute what they signed. Another user may have the same name by now. */
   readonly deletedUserNames?: ReadonlyMap<UserId, string>;
+  /** How the access of disabled and deleted users has ended. A user is missing if nobody has said that. */
+  readonly formerUsers?: ReadonlyMap<UserId, "retired" | "stolen">;
   /** See `withdrawalsDigest`. Computed on first use. */
   readonly withdrawals?: () => string;
   /** Users who count as admins although their statements say otherwise. See `lastKeepers`. */
@@ -368,10 +370,15 @@ export function verifyAll(envelopes: readonly unknown[], meshId: string): Verifi
 function removedAmong(
   users: readonly StatementOf<"user">[],
   byKind: ReadonlyMap<StatementKind, StatementOf<StatementKind>[]>,
-): Pick<TrustView, "deletedUserNames" | "withdrawals"> {
+): Pick<TrustView, "deletedUserNames" | "formerUsers" | "withdrawals"> {
   let withdrawals: string | undefined;
   return {
     deletedUserNames: new Map(users.flatMap(({ deleted, id, name }) => (deleted ? [[id, name]] : []))),
+    formerUsers: new Map(
+      users
+        .filter(({ deleted, disabled, stolen }) => (deleted || disabled) && stolen !== undefined)
+        .map(({ id, stolen }) => [id, stolen === true ? "stolen" : "retired"]),
+    ),
     withdrawals: () => (withdrawals ??= withdrawalsDigest([...byKind.values()].flat())),
   };
 }

@@ -72,6 +72,7 @@ export type EndReason =
   | "forced"
   | "gave up waiting"
   | "not restored"
+  | "stolen"
   | "old card";
 
 /** One moment on both clocks of a machine. */

@@ -87,7 +87,11 @@ export const pinOwner = {
     { id, token: fencingTokenSchema, amendment: amendmentSchema },
     ownedReservationSchema,
   ),
-  transfer: ofOwner("transfer", { id, transfer: transferSchema }, ownedReservationSchema),
+  transfer: ofOwner(
+    "transfer",
+    { id, transfer: transferSchema.extend({ force: z.boolean().optional() }) },
+    ownedReservationSchema,
+  ),
   release: procedure({
     ...ofOwner("release", { id, token: fencingTokenSchema.nullable(), force: z.boolean() }, z.null()),
     turnsOff: () => true,

@@ -150,7 +150,7 @@ export class ReservationViews {
     state: Pick<GpioView, "gpio" | "position" | "remainingMs" | "observed">,
   ): GpioView {
     const { desired, nodes } = this.#components;
-    const { requestKey: _, ...shown } = record;
+    const { credentialId: _credentialId, requestKey: _, ...shown } = record;
     const { id } = record;
     return { ...shown, ...state, node, nodeName: nodes.nameOf(node), pending: desired.pendingOf(id, node) };
   }

@@ -1,8 +1,9 @@
 import type { CatchUpLimits, ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { PinHardware } from "@pi-controller/hardware";
+import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { UserEvidence } from "@pi-controller/procedures";
-import type { Clock, Logger, Random, UnsyncedPage } from "@pi-controller/runtime";
+import type { Clock, Logger, Random, Unsubscribe, UnsyncedPage } from "@pi-controller/runtime";
 import type { EventsOf, NodeId } from "@pi-controller/schema";
 import type { manifest } from "../manifest.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
@@ -44,6 +45,12 @@ export interface PinOwnerComponents {
   readonly evidence: Pick<UserEvidence, "verifyIntent">;
   /** @returns undefined when the mesh has no such user, or the user is disabled */
   readonly knowsUser: (userName: string) => { readonly userId: string | null } | undefined;
+  /** Omitted for an owner without a mesh. */
+  readonly thefts?: {
+    /** Whether a reservation's holder or credential has lost its access as stolen. */
+    covers(record: ReservationRecord): boolean;
+    observe(listener: () => void): Unsubscribe;
+  };
   readonly machineTime: MachineTime;
   /**
    * Measures the current alarms. Called at startup before anything is driven, if the policy lets alarms stop outputs.

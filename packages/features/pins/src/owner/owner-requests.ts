@@ -9,7 +9,7 @@ import type {
 } from "@pi-controller/hardware/schemas";
 import { type CallOrigin, demand, Idempotency } from "@pi-controller/procedures";
 import { MeshError, type Verb } from "@pi-controller/schema";
-import type { ModeChange, Renewal, Renewed, Transfer } from "../contract/schemas/reservations.ts";
+import type { ModeChange, Renewal, Renewed } from "../contract/schemas/reservations.ts";
 import type { StopRequest } from "../contract/schemas/safety.ts";
 import { reserve } from "./granting/granting.ts";
 import { changeMode } from "./granting/mode-change.ts";
@@ -21,6 +21,7 @@ import type {
   NewName,
   OwnedReservation,
   OwnGpio,
+  OwnTransfer,
   PinOwner,
   PinWrite,
   ReleaseOptions,
@@ -131,7 +132,7 @@ export class OwnerRequests implements PinOwner {
     return viewOf(this.#parts.registry, reservation, this.#now(), reading);
   }
 
-  async transfer(id: ReservationId, terms: Transfer, context: CallOrigin): Promise<OwnedReservation> {
+  async transfer(id: ReservationId, terms: OwnTransfer, context: CallOrigin): Promise<OwnedReservation> {
     this.#demandReady();
     const request = { operation: "transfer", id, transfer: terms };
     const reservation = await this.#idempotency.once(context, request, () =>

@@ -8,6 +8,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { AlarmKind } from "./components.ts";
 import type { Expiry } from "./leases/expiry.ts";
 import type { LeaseFile, Leases } from "./leases/lease-file.ts";
+import { endStolen } from "./leases/thefts.ts";
 import { OwnerRequests } from "./owner-requests.ts";
 import type { OwnerParts } from "./parts.ts";
 import type { PinOwner } from "./pin-owner.ts";
@@ -121,6 +122,7 @@ export class OwnerService implements Service {
     expiry.start();
     this.#emergency.start(this.#subscriptions);
     this.#desired.start();
+    this.#watchThefts();
     queue
       .always(this.#parts.onFreed)
       .catch((error: unknown) => onError(error, "Failed to grant pins to queued requests"));
@@ -236,6 +238,13 @@ export class OwnerService implements Service {
 
   stoppedFor(): readonly AlarmKind[] {
     return this.#emergency.stoppedFor();
+  }
+
+  #watchThefts(): void {
+    const { thefts } = this.#parts;
+    if (thefts === undefined) return;
+    this.#subscriptions.add(thefts.observe(() => endStolen(this.#parts)));
+    endStolen(this.#parts);
   }
 
   #onLineFault({ lines, problem }: LineFault): void {

@@ -60,6 +60,11 @@ export interface AmendmentRequest {
   readonly amendment: Amendment;
 }
 
+export interface OwnTransfer extends Transfer {
+  /** Takes it from another user, which needs the right to revoke it. */
+  readonly force?: boolean | undefined;
+}
+
 export interface ReleaseOptions {
   readonly token: FencingToken | undefined;
   readonly force: boolean;
@@ -94,7 +99,7 @@ export interface PinOwner {
    * watchdog start again. If it throws, the old settings remain.
    */
   amend(request: AmendmentRequest, context: CallOrigin): Promise<OwnedReservation>;
-  transfer(id: ReservationId, transfer: Transfer, context: CallOrigin): Promise<OwnedReservation>;
+  transfer(id: ReservationId, transfer: OwnTransfer, context: CallOrigin): Promise<OwnedReservation>;
   /** Changes only its name, for a device that is renamed. */
   rename(id: ReservationId, to: NewName, context: CallOrigin): Promise<void>;
   /** Puts a pin or device into its `onExpire` state until the next write, for a holder whose program has ended. */

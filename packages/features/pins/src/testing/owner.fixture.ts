@@ -113,6 +113,8 @@ export class OwnerFixture {
   /** How long it takes to verify the signature of a mesh-wide setting. */
   settingCheckMs = 0;
   users = new Set(["ada", "bob", "eve"]);
+  /** The ids of the users whose access was stolen. A start notices them. */
+  readonly stolen = new Set<string | null>();
   bootEpoch = 0;
   otherNodes: PinOwnerComponents["otherNodes"] = () => [];
   /** Runs during startup, after the disk is read and before the pins are restored. */
@@ -224,6 +226,7 @@ export class OwnerFixture {
         },
         evidence: { verifyIntent: (signature, digest) => this.verifyIntent(signature, digest) },
         knowsUser: (name) => (this.users.has(name) ? { userId: `id-of-${name}` } : undefined),
+        thefts: { covers: ({ holder }) => this.stolen.has(holder.userId), observe: () => () => {} },
         machineTime: { bootId: `boot-${this.#boot}`, uptimeMs: () => this.uptimeMs() },
         alarms: () => this.alarms(),
         checkCard: () => this.card,

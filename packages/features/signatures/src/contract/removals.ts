@@ -6,6 +6,10 @@ const dependentSchema = z.object({
   kind: z.string(),
   description: z.string(),
   stops: z.boolean().describe("Whether it stops unless it is taken over. Otherwise only new nodes ignore it"),
+  unsigned: z
+    .literal(true)
+    .optional()
+    .describe("It needs no signature, so it goes on as before unless it stops"),
   obstacle: z.string().nullable().describe("Why it cannot be taken over. Null if it can"),
 });
 export type Dependent = z.infer<typeof dependentSchema>;

@@ -227,12 +227,14 @@ function waitingRecord(parts: OwnerParts, request: OwnRequest, context: CallOrig
   const { newId, machineTime, trustedNow } = parts;
   const { endsAtReboot = false, waitMs, preempt: _, ...terms } = request;
   const nowMs = trustedNow();
-  const { userName, userId } = context.requester;
+  const { credentialId, userName, userId } = context.requester;
   return {
     ...terms,
     id: newId(),
     keep: keepOf(request),
     holder: { userName, userId },
+    // A job's pins end with its run, whichever credential has signed it.
+    ...(credentialId !== undefined && userId !== null && !endsAtReboot && { credentialId }),
     state: "waiting",
     token: null,
     requestedAt: new Date(nowMs).toISOString(),

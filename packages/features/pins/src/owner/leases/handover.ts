@@ -3,10 +3,18 @@ import { type CallOrigin, demand, requestKeyOf } from "@pi-controller/procedures
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { Renewal, Renewed, Transfer } from "../../contract/schemas/reservations.ts";
 import type { OwnerParts } from "../parts.ts";
-import type { NewName, ReleaseOptions } from "../pin-owner.ts";
+import type { NewName, OwnTransfer, ReleaseOptions } from "../pin-owner.ts";
 import { clusterField, eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
-import { demandHeld, demandRight, isHolder, leaseExpired, notHolder, staleToken } from "../writing/guard.ts";
+import {
+  demandHeld,
+  demandReadable,
+  demandRight,
+  isHolder,
+  leaseExpired,
+  notHolder,
+  staleToken,
+} from "../writing/guard.ts";
 import { uptimeEndIn } from "./lease-terms.ts";
 import type { Ending } from "./reservation-releaser.ts";
 
@@ -35,7 +43,7 @@ export async function renew(
 export async function transfer(
   parts: OwnerParts,
   id: ReservationId,
-  transfer: Transfer,
+  transfer: OwnTransfer,
   context: CallOrigin,
 ): Promise<Reservation> {
   const { records, tokens, machineTime, trustedNow, events, notes } = parts;
@@ -43,13 +51,18 @@ export async function transfer(
   const repeated = earlierTransfer(parts, id, transfer, requestKey);
   if (repeated !== undefined) return repeated;
   await tokens.prepare();
-  const reservation = demandHeld(parts, id, transfer.token, context);
+  const reservation = (transfer.force === true ? demandRevocable : demandHeld)(
+    parts,
+    id,
+    transfer.token,
+    context,
+  );
   const holder = holderNamed(parts, transfer.to);
   const from = reservation.record.holder.userName;
   const token = tokens.next();
   const nowMs = trustedNow();
   const { ttlMs } = reservation;
-  await records.change([reservation], (record) => ({
+  await records.change([reservation], ({ credentialId: _, ...record }) => ({
     ...record,
     holder,
     token,
@@ -70,6 +83,21 @@ export async function transfer(
     context.correlationId,
   );
   await notes.now();
+  return reservation;
+}
+
+/** Only a user's reservation can be taken, because a device or cluster would go on without its pin. */
+function demandRevocable(
+  { registry }: OwnerParts,
+  id: ReservationId,
+  token: FencingToken,
+  { requester }: CallOrigin,
+): Reservation {
+  const reservation = demandReadable(registry, id, requester);
+  const { record } = reservation;
+  demandRight(requester, "revoke", record.namespace, id);
+  if (record.token !== token) throw staleToken(reservation);
+  if (record.holder.userId === null) throw notHolder(reservation);
   return reservation;
 }
 

@@ -2,6 +2,7 @@ import { isDriven, type ReservationRecord } from "@pi-controller/hardware/schema
 import { bringUp } from "../granting/bring-up.ts";
 import type { Leases } from "../leases/lease-file.ts";
 import { type Ending, finishAll } from "../leases/reservation-releaser.ts";
+import { endStolen } from "../leases/thefts.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { Reservation } from "../reservation.ts";
 import { asHardwareError } from "../writing/hardware-calls.ts";
@@ -29,6 +30,7 @@ export async function restore(
     const unattended = plan.standing.filter((each) => isUnattended(parts, each, isNewBoot));
     // A pin that fails is tried again when it is set up.
     await Promise.all([parts.safety.makeSafe(unattended, "stopped"), beforeDriving()]);
+    endStolen(parts);
     endings.push(...resumeAfterWait(parts, plan.standing));
   }
   await Promise.all([

@@ -385,7 +385,8 @@ function removed(user: User): User {
 }
 
 /** Records whether the access that ends was stolen, for the nodes that are off. A later step can add a theft, but not deny one. */
-function withTheft({ stolen: _, ...user }: User, before: User, acting: Acting): User {
+function withTheft(changed: User, before: User, acting: Acting): User {
+  const { stolen: _, ...user } = changed;
   const stolen = before.disabled && acting.stolen !== true ? before.stolen : acting.stolen;
   return (user.disabled || user.deleted) && stolen !== undefined ? { ...user, stolen } : user;
 }

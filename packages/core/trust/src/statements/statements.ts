@@ -30,10 +30,7 @@ export const meshIdSchema = z.string().regex(MESH_ID, "must be a mesh id of 32 h
 export const boxSchema = z.object({ encapsulated: bytes(32), sealed: blob });
 export type Box = z.infer<typeof boxSchema>;
 
-/**
- * The fields of every statement except the genesis. For each key, the highest version wins. Times are by the signer's
- * clock.
- */
+/** The fields of every statement except the genesis. For each key, the highest version wins. Times are by the signer's clock. */
 const statement = <const Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) =>
   z.object({
     kind: z.literal(kind),

@@ -62,8 +62,8 @@ export async function transfer(
   const token = tokens.next();
   const nowMs = trustedNow();
   const { ttlMs } = reservation;
-  await records.change([reservation], ({ credentialId: _, ...record }) => ({
-    ...record,
+  await records.change([reservation], (record) => ({
+    ...withoutCredential(record),
     holder,
     token,
     purpose: transfer.purpose ?? record.purpose,
@@ -84,6 +84,11 @@ export async function transfer(
   );
   await notes.now();
   return reservation;
+}
+
+function withoutCredential(record: ReservationRecord): ReservationRecord {
+  const { credentialId: _, ...rest } = record;
+  return rest;
 }
 
 /** Only a user's reservation can be taken, because a device or cluster would go on without its pin. */

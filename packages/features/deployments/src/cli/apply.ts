@@ -61,7 +61,7 @@ export async function applyDeploymentFile(
   const paths = [...words, values.file];
   const source = sourceOfFlags(values, paths) ?? (await readSource(paths, terminal));
   const clusters = values.cluster?.flatMap((names) => names.split(",").map((name) => name.trim()));
-  const path = paths.find((each) => each !== undefined);
+  const path = paths.find((each) => each !== undefined && each !== "-");
   const origin = path && hash("sha256", `${hostname()}:${resolve(path)}`).slice(0, 8);
   const input = { source, clusters, origin, force: values.force === true };
   const dryRun = values["dry-run"] === true;

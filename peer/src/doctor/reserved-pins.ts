@@ -35,7 +35,7 @@ export async function reservedPins(
   async function take(pin: number, mode: GpioMode): Promise<TakenPin> {
     const request = { node, resource: `GPIO${pin}`, mode, purpose: "Jumper test", ttlMs: LEASE_MS };
     const { cursor } = await calls.call(watchPins, { node, waitMs: 0 }, context);
-    const reservation = await calls.call(reservePin, request, context).catch(rethrowWithoutQueueHint);
+    const reservation = await calls.call(reservePin, request, context);
     // Only a reservation that waits in line has no token.
     const { id } = reservation;
     const token = reservation.token ?? "";
@@ -68,10 +68,4 @@ export async function reservedPins(
     take,
     sleep: (durationMs) => sleep(clock, durationMs),
   };
-}
-
-/** A jumper test cannot wait for a pin, so advice on how to queue for one would mislead. */
-function rethrowWithoutQueueHint(error: unknown): never {
-  if (!(error instanceof MeshError) || error.code !== "ALREADY_EXISTS") throw error;
-  throw new MeshError(error.code, error.message.replace(/ To join the queue, set waitMs$/, ""));
 }

@@ -51,7 +51,7 @@ it.each([
 ] as const)(
   "puts %s about a reservation's %s into a device's terms",
   async (code, field, expected, details) => {
-    const error = new MeshError(code, "No. To join the queue, set waitMs", {
+    const error = new MeshError(code, "No", {
       fields: [{ field, message: "bad" }],
     });
     await expect(

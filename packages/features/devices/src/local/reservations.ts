@@ -296,11 +296,10 @@ async function reserve(
 
 /** The owner's errors refer to the fields of a reservation, which a device does not have. */
 function inDeviceTerms({ code, details, message }: MeshError, field: SettingName): MeshError {
-  const text = message.replace(". To join the queue, set waitMs", "");
   const isAboutWiring = code === "ALREADY_EXISTS" || details.fields?.[0]?.field === "resource";
-  const fields = isAboutWiring ? { fields: [{ field, message: text }] } : {};
+  const fields = isAboutWiring ? { fields: [{ field, message }] } : {};
   // The procedures of devices report hardware that lacks a function as FAILED_PRECONDITION.
-  return new MeshError(code === "UNIMPLEMENTED" ? "FAILED_PRECONDITION" : code, text, {
+  return new MeshError(code === "UNIMPLEMENTED" ? "FAILED_PRECONDITION" : code, message, {
     ...fields,
     ...(details.reason !== undefined && { reason: details.reason }),
   });

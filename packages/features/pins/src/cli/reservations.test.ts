@@ -1,5 +1,7 @@
 import type { Mesh } from "@pi-controller/cli-kit";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
+import { reservePin } from "../contract/index.ts";
 import { Reservations } from "./reservations.ts";
 
 const items = [
@@ -26,3 +28,16 @@ it.each([
     expect(await reservations.find("kitchen/GPIO17")).toMatchObject({ id });
   },
 );
+
+it("says what to type if somebody else holds the pin that is to be set", async () => {
+  const refusal = new MeshError("ALREADY_EXISTS", "Taken", { reason: "PIN_RESERVED" });
+  const call = (procedure: unknown) =>
+    procedure === reservePin ? Promise.reject(refusal) : Promise.resolve({ items });
+  const reservations = new Reservations({
+    mesh: { ...mesh, call } as Mesh,
+    terminal: { note: () => undefined },
+  });
+  await expect(reservations.find("kitchen/GPIO17", { level: "high" })).rejects.toThrow(
+    "To take it away: pictl pins release kitchen GPIO17 --force",
+  );
+});

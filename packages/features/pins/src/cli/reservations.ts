@@ -78,13 +78,23 @@ export class Reservations {
       throw new MeshError("NOT_FOUND", `${resource} of ${nodeName} is not reserved`);
     }
     const mode = modeFor(value);
-    const reserved = await mesh.call(reservePin, { node, resource, mode, ttlMs: null, purpose: "pictl" });
+    const request = { node, resource, mode, ttlMs: null, purpose: "pictl" };
+    const reserved = await mesh.call(reservePin, request).catch((error: unknown) => {
+      throw items.some(isGranted) ? withWayOut(error, `${nodeName} ${resource}`) : error;
+    });
     const name = plainText(reserved.nodeName);
     terminal.note(
       `You now hold ${resource} of ${name}. To release it: pictl pins release ${name} ${resource}\n`,
     );
     return reserved;
   }
+}
+
+/** Adds what to type to the refusal of a pin that somebody else holds. */
+function withWayOut(error: unknown, pin: string): unknown {
+  if (!(error instanceof MeshError) || error.details.reason !== "PIN_RESERVED") return error;
+  const advice = `To wait for it, use pictl pins reserve with --wait. To take it away: pictl pins release ${pin} --force`;
+  return new MeshError(error.code, `${error.message}\n${advice}`, { ...error.details, cause: error });
 }
 
 /** The frequency belongs in the reservation, because the default one is too high for a pin without hardware PWM. */

@@ -58,14 +58,13 @@ describe("decide, for a reserved resource", () => {
     const error = errorOf(decide(ledger, asked(2), noLimits, at));
     expect(error).toMatchObject({ code: "ALREADY_EXISTS", details: { retryAfterMs: 20_000 } });
     expect(error.message).toBe(
-      "GPIO18 is reserved by alice (garden-pump: waters tomatoes) until 2026-11-21T12:00:20.000Z unless renewed. " +
-        "To join the queue, set waitMs",
+      "GPIO18 is reserved by alice (garden-pump: waters tomatoes) for another 20 s unless renewed",
     );
   });
 
   it("reports that a reservation without a lease lasts until it is released", () => {
     const error = errorOf(decide(ledgerOf(held()), asked(2), noLimits));
-    expect(error.message).toMatch(/^GPIO18 is reserved by alice until released\./);
+    expect(error.message).toBe("GPIO18 is reserved by alice until released");
     expect(error.details).toEqual({ manual: "guides/pins#reservations", reason: "PIN_RESERVED" });
   });
 

@@ -1,5 +1,5 @@
 import type { ReservationRecord } from "@pi-controller/hardware/schemas";
-import { type ErrorDetails, MeshError } from "@pi-controller/schema";
+import { type ErrorDetails, formatDuration, MeshError } from "@pi-controller/schema";
 import {
   conflictOf,
   type Decision,
@@ -87,7 +87,7 @@ function noRoom(limit: number, present: readonly ReservationRecord[], namespace:
 const MOST_NAMED = 3;
 
 /**
- * Builds the ALREADY_EXISTS error: who holds the resource, why, until when, and what the alternatives are.
+ * Builds the ALREADY_EXISTS error: who holds the resource, why, and for how long.
  *
  * @param ahead queued requests for it that take precedence
  */
@@ -101,7 +101,6 @@ function takenError(
   const sentences = [
     holder === undefined ? awaited(asked.record, ahead) : taken(asked, holder, at),
     ...preemption(asked, holders),
-    "To join the queue, set waitMs",
   ];
   return new MeshError("ALREADY_EXISTS", sentences.join(". "), {
     ...retryAfter(holder, at),
@@ -135,8 +134,7 @@ function described({ holder, name, purpose }: ReservationRecord): string {
 function until({ record, endsAtMs }: Entry, at: Instant | undefined): string {
   if (record.ttlMs === null) return "until released";
   if (at === undefined || endsAtMs === null) return `with a lease of ${record.ttlMs} ms`;
-  const endsAt = new Date(at.wallMs + Math.max(endsAtMs - at.uptimeMs, 0)).toISOString();
-  return `until ${endsAt} unless renewed`;
+  return `for another ${formatDuration(Math.max(endsAtMs - at.uptimeMs, 1_000))} unless renewed`;
 }
 
 function preemption({ preempt, record }: Asked, holders: readonly Entry[]): readonly string[] {

@@ -36,8 +36,8 @@ export const listReservations = procedure({
   name: "pins.list",
   summary: "List the reservations of pins and devices of all nodes",
   description:
-    "Only namespaces that you may list are included. Each pin's observed state comes from its owner, and " +
-    "is `unknown` if the owner does not answer promptly.",
+    "Only namespaces that you may list are included. Each pin's observed state comes from its node, and " +
+    "is `unknown` if that node does not answer promptly.",
   input: gpioQuerySchema,
   output: gpioPageSchema,
   returns: "One page of reservations",

@@ -32,8 +32,8 @@ export const writePin = procedure({
   name: "pins.write",
   summary: "Set the level of a pin, or its PWM",
   description:
-    "The pin's owner checks the token at the moment of the write. With `applyWithinMs`, a write to an " +
-    "owner that is down is deferred, and applied if the owner returns in that time and the lease is still " +
+    "The pin's node checks the token at the moment of the write. With `applyWithinMs`, a write to a " +
+    "node that is down is deferred, and applied if the node returns in that time and the lease is still " +
     "valid.",
   input: gpioWriteSchema.extend(reservationFields),
   output: gpioViewSchema,
@@ -46,7 +46,7 @@ export const writePin = procedure({
     body: gpioWriteSchema,
     otherwise: {
       status: 202,
-      returns: "The owner is down, and gets the value when it is back",
+      returns: "The pin's node is down, and gets the value when it is back",
       applies: ({ pending }) => pending !== null,
     },
   },

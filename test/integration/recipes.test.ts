@@ -226,12 +226,12 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
     await expect
       .poll(async () => (await devices()).find(({ name }) => name === "heating")?.state.values["target"])
       .toBe(12);
-    // No float is wired here, which the recipe treats like a broken wire. Both rules of the pump report its trip.
+    // No float is wired here, which the recipe treats like a broken wire. The rule that runs the pump reports its trip.
     const tripped = "pump needs a reset: it was tripped by rule overflow while overflow-float is open";
     await expect
       .poll(async () =>
         (await clientOf(piA).call(listRules, {})).items.flatMap(({ problem }) => problem ?? []),
       )
-      .toEqual([tripped, tripped]);
+      .toEqual([tripped]);
   });
 });

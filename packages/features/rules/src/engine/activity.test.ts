@@ -110,6 +110,16 @@ it.each<[string, Partial<DeviceState>]>([
   }
 });
 
+it.each([
+  ["its own block", name, "Tripped: lamp stays off until it is reset"],
+  ["another rule", "other", null],
+])("does not call a block failing after %s has tripped its output", async (_, rule, activity) => {
+  const home = await running(block(closed, "lamp"), 0);
+  const trip = { cause: "block", text: "tripped", since: "", rule };
+  home.setState("lamp", { status: "ok", values: {}, protection: { rules: [], blocks: [], trip } });
+  expect(await home.rule()).toMatchObject({ status: "active", problem: null, activity });
+});
+
 it("shows a refused command until the next one works", async () => {
   const home = await running(when(closed, on));
   vi.spyOn(home.devices, "operate").mockRejectedValueOnce(new MeshError("UNAVAILABLE", "Busy"));

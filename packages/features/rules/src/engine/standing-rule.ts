@@ -1,4 +1,9 @@
-import { type DeviceState, isHazardousClass, type StandingDemand } from "@pi-controller/device-model";
+import {
+  type DeviceState,
+  type DeviceTrip,
+  isHazardousClass,
+  type StandingDemand,
+} from "@pi-controller/device-model";
 import type { Formulas } from "@pi-controller/device-model/formula-input";
 import { FIRST_VALUE_WITHIN_MS } from "@pi-controller/device-model/input";
 import { Deadline } from "@pi-controller/device-model/snapshot";
@@ -111,12 +116,28 @@ export class StandingRule implements RunningRule {
   }
 
   problem(): string | undefined {
-    const ofOutputs = outputsOf(this.#spec).map((output) => outputProblem(this.#components, output));
+    // A trip keeps an output off, which is all that a block asks of it.
+    const asWanted = this.#onlyBlocked().filter((output) => this.#tripOf(output) !== undefined);
+    const ofOutputs = outputsOf(this.#spec)
+      .filter((output) => !asWanted.includes(output))
+      .map((output) => outputProblem(this.#components, output));
     return ofOutputs.find((problem) => problem !== undefined) ?? this.condition.problem;
   }
 
   activity(): string | undefined {
+    const tripped = this.#onlyBlocked().find((output) => this.#tripOf(output)?.rule === this.#spec.name);
+    if (tripped !== undefined) return `Tripped: ${tripped} stays off until it is reset`;
     return this.#blocker?.activity() ?? this.#outputActivity() ?? this.#alarm?.activity();
+  }
+
+  /** The outputs that it blocks, and never sets. */
+  #onlyBlocked(): string[] {
+    const kept = outputsOf({ ...this.#spec, block: undefined });
+    return outputsOf(this.#spec).filter((output) => !kept.includes(output));
+  }
+
+  #tripOf(output: string): DeviceTrip | undefined {
+    return this.#components.devices.stateOf(output).protection?.trip;
   }
 
   #outputActivity(): string | undefined {

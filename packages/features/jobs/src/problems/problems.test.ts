@@ -3,6 +3,7 @@ import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { type JobSpecInput, pauseJob, submitJob, triggerJob } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
+import { specOf } from "../sensors/sensor-job.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
 import { jobProblemSource } from "./problem-source.ts";
 
@@ -117,4 +118,17 @@ it("does not list a one-off command that has failed", async () => {
 it("makes an incident of a one-off job that no node took in time", async () => {
   const mesh = await meshWith({ needs: { labels: "room=attic" }, startWithinMs: 10_000 });
   expect(incidentsIn(mesh)).toEqual(["The job task never ran"]);
+});
+
+it("calls the job of a device that device's script", async () => {
+  const mesh = await JobMesh.start(["a"]);
+  mesh.behaviourOf = () => ({ exitCode: 1 });
+  const hardware = { busDevices: [], serialPorts: [], deviceFiles: [], gpios: [] };
+  const times = { intervalSeconds: 30, timeoutSeconds: 15 };
+  const node = mesh.peer("a").contextOf(manifest).nodes.self;
+  await mesh.submit(
+    specOf({ sensor: "tank", node, command: "false", mode: undefined, ...times, ...hardware }, []),
+  );
+  await mesh.clock.advance(70_000);
+  expect(titlesIn(mesh)).toEqual(["The script of tank keeps crashing"]);
 });

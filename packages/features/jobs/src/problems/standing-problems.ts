@@ -58,37 +58,48 @@ function problemsOnTargets(components: Components, job: AcceptedJob): Wording[] 
   ];
 }
 
-function suspended({ id }: AcceptedJob, reason: string): Wording {
+/** Users know a device's job only as that device's script. */
+function titleOf({ id, spec }: AcceptedJob): string {
+  const device = commandOf(spec)?.sensor;
+  return device === undefined ? `job ${id}` : `script of ${device}`;
+}
+
+function nounOf({ spec }: AcceptedJob): string {
+  return commandOf(spec) === undefined ? "job" : "device";
+}
+
+function suspended(job: AcceptedJob, reason: string): Wording {
+  const { id } = job;
   return {
     key: `job ${id}`,
-    title: `The job ${id} is suspended`,
+    title: `The ${titleOf(job)} is suspended`,
     remedy: asSentence(`It cannot run: ${reason}`),
     causes: [`signature job ${id}`],
     isMeshWide: true,
   };
 }
 
-function unplaced({ id }: AcceptedJob, reason: string): Wording {
+function unplaced(job: AcceptedJob, reason: string): Wording {
   return {
-    key: `job ${id}`,
-    title: `No node can run the job ${id}`,
+    key: `job ${job.id}`,
+    title: `No node can run the ${titleOf(job)}`,
     text: asSentence(reason),
-    remedy: "Give a node what the job needs, or change the job.",
+    remedy: `Give a node what the ${nounOf(job)} needs, or change the ${nounOf(job)}.`,
   };
 }
 
-function absentTarget({ nodes }: Components, { id }: AcceptedJob, node: NodeId): Wording {
-  const common = { key: `job target ${id} ${node}`, isMeshWide: true };
+function absentTarget({ nodes }: Components, job: AcceptedJob, node: NodeId): Wording {
+  const common = { key: `job target ${job.id} ${node}`, isMeshWide: true };
   if (!nodes.all().includes(node))
     return {
       ...common,
-      title: `A node of the job ${id} has left the mesh`,
-      remedy: "Choose other nodes for the job, or delete it.",
+      title: `A node of the ${titleOf(job)} has left the mesh`,
+      remedy: `Choose other nodes for the ${nounOf(job)}, or delete it.`,
     };
   return {
     ...common,
-    title: `The job ${id} is on ${nodes.nameOf(node)}, which is down`,
-    remedy: "Bring that node back, or choose another one for the job.",
+    title: `The ${titleOf(job)} is on ${nodes.nameOf(node)}, which is down`,
+    remedy: `Bring that node back, or choose another one for the ${nounOf(job)}.`,
     causes: [nodeProblemKey(node)],
   };
 }
@@ -103,7 +114,7 @@ function runProblems(components: Components, job: AcceptedJob, node?: NodeId): W
   return [
     {
       key: `job ${job.id}`,
-      title: `The job ${job.id} ${claim}`,
+      title: `The ${titleOf(job)} ${claim}`,
       text: asSentence(`On ${run.nodeName}: ${run.reason ?? outcome}`),
       remedy: `See its runs and their output on its page, or with pictl jobs logs ${job.id}.`,
       causes: [

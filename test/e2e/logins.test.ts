@@ -137,7 +137,7 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
     const { page: phone } = await openLoggedIn(cleanup, browser, second.url, person);
     const { page } = await openSessions(person);
     await page.getByRole("row", { name: /pi-b/ }).getByRole("button").click();
-    await phone.getByText("Your session has expired.").waitFor();
+    await phone.getByText("Your session has ended.").waitFor();
   });
 
   it("of programs can end with a change of password", async () => {

@@ -136,7 +136,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(here, "sessions");
     await others.first().click();
     await others.first().waitFor({ state: "detached" });
-    await there.getByText("Your session has expired.").waitFor();
+    await there.getByText("Your session has ended.").waitFor();
     await expectFits(there, "session-ended");
     expect(await here.getByText("current").isVisible()).toBe(true);
   });
@@ -179,7 +179,7 @@ describe.skipIf(skipWithout(capabilities.browser))("trust in the web UI", () => 
     await expectFits(admin, "user-change");
     await confirm(dialog, "Save");
     await rowWith(admin, "ann").getByText("disabled").waitFor();
-    await page.getByText("Your session has expired.").waitFor();
+    await page.getByText("Your account has been disabled.").waitFor();
     await page.getByLabel("User name", { exact: true }).fill(ann.userName);
     await page.getByLabel("Password", { exact: true }).fill(ann.password);
     await page.getByRole("button", { name: "Log in", exact: true }).click();

@@ -9,7 +9,7 @@ export interface Departure {
 }
 
 /** Why the user's session ended. */
-export type EndReason = "logged-out" | "elsewhere" | "expired";
+export type EndReason = "logged-out" | "elsewhere" | "disabled" | "expired";
 
 interface IdentityState {
   readonly status: SessionStatus | null;
@@ -41,7 +41,7 @@ export function endReasonOf(
 ): EndReason | null {
   const was = before?.principal ?? null;
   if (was === null || after.principal !== null) return null;
-  return expected ?? "expired";
+  return after.isUserDisabled === true ? "disabled" : (expected ?? "expired");
 }
 
 /** Changes with the user or their rights, so that the UI can discard the previous user's state. */

@@ -15,7 +15,8 @@ import { lastProviderError, rememberPage } from "./return-path.ts";
 const reasons: Readonly<Record<EndReason, string>> = {
   "logged-out": "You are logged out.",
   elsewhere: "You were logged out in another tab.",
-  expired: "Your session has expired. Log in to continue where you left off.",
+  disabled: "Your account has been disabled. An admin can enable it again.",
+  expired: "Your session has ended. Log in to continue where you left off.",
 };
 
 const RecoveryPage = lazyPage(async () => (await import("./recovery-page.tsx")).RecoveryPage);

@@ -337,7 +337,7 @@ export class SessionStore implements Service {
   }
 }
 
-function hashOf(secret: string): string {
+export function hashOf(secret: string): string {
   return hash("sha256", secret, "base64url");
 }
 

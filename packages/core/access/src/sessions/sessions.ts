@@ -41,7 +41,7 @@ import {
   sessionHolds,
   wallTime,
 } from "./session.ts";
-import type { NewSession, SessionStore } from "./session-store.ts";
+import { hashOf, type NewSession, type SessionStore } from "./session-store.ts";
 
 export interface SessionsComponents {
   readonly clock: Pick<Clock, "monotonic">;
@@ -72,6 +72,8 @@ export class Sessions implements Service {
   /** Background work that logins have started with the unsealed authority. */
   readonly #authorityWork = new Set<Promise<void>>();
   readonly #subscriptions = new Subscriptions();
+  /** The ended sessions of users who are disabled, so that their browsers can say why. */
+  #ofDisabledUsers: readonly Pick<Session, "secretHash" | "userId">[] = [];
 
   constructor(components: SessionsComponents) {
     this.#components = components;
@@ -123,6 +125,12 @@ export class Sessions implements Service {
     const session = store.find(secret, false);
     if (session !== undefined) store.end([session.id]);
     await store.sync();
+  }
+
+  /** Whether this secret's session has ended because its user is disabled. A restart forgets that. */
+  isOfDisabledUser(secret: string): boolean {
+    const wanted = hashOf(secret);
+    return this.#ofDisabledUsers.some(({ secretHash }) => secretHash === wanted);
   }
 
   /** The user name of the person who logs in with this text; undefined if there is none. */
@@ -318,6 +326,9 @@ export class Sessions implements Service {
     const { view } = trust;
     const isMember = view.members.has(nodeKey.node);
     const ended = store.list().filter((session) => !isMember || !sessionHolds(session, view));
+    this.#ofDisabledUsers = [...this.#ofDisabledUsers, ...ended]
+      .filter(({ userId }) => view.users.get(userId)?.disabled)
+      .map(({ secretHash, userId }) => ({ secretHash, userId }));
     store.end(ended.map(({ id }) => id));
   }
 }

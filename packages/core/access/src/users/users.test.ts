@@ -138,6 +138,16 @@ describe("Users", () => {
     expect(await change(id, fields)).toMatchObject({ id, canUnseal: false });
   });
 
+  it("tells a session's browser that its user is disabled, for as long as that is so", async () => {
+    const bob = await create();
+    const { sessions } = here.logins;
+    const { secret } = await sessions.login({ userName: "bob", password: BOB_PASSWORD }, origin());
+    await change(bob.id, { disabled: true });
+    expect([secret, "another"].map((each) => sessions.isOfDisabledUser(each))).toEqual([true, false]);
+    await change(bob.id, { disabled: false });
+    expect(sessions.isOfDisabledUser(secret)).toBe(false);
+  });
+
   it("ends all sessions and tokens of a disabled user", async () => {
     const bob = await create();
     const there = await side(mesh.another());

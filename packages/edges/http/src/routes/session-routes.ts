@@ -50,7 +50,11 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
       answers: {
         200: { description: "The node and, if you are logged in, the login", body: sessionStatusSchema },
       },
-      handle: ({ caller }) => ({ status: 200, body: status(caller.principal) }),
+      handle({ caller: { credentials, principal } }) {
+        const isUserDisabled =
+          credentials.session !== undefined && sessions.isOfDisabledUser(credentials.session);
+        return { status: 200, body: { ...status(principal), ...(isUserDisabled && { isUserDisabled }) } };
+      },
     }),
     route({
       method: "POST",

@@ -39,7 +39,7 @@ export function AlreadyInstalled({ onFound, onClose }: Properties) {
         label="Not listed?"
         {...field("address")}
         placeholder="192.168.1.20"
-        hint="Nodes on other networks are not found automatically. Enter the host name or IP address."
+        hint="Nodes on other networks are not found automatically. Enter the host name, the IP address, or the URL of its page."
       />
     </Form>
   );

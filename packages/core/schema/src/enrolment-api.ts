@@ -38,7 +38,9 @@ export const pendingNodeLookupSchema = z.strictObject({
     .string("enter an address")
     .min(1, "enter an address")
     .max(512)
-    .describe("Host name or IP address of the new node, optionally with its mesh port; or a multiaddr"),
+    .describe(
+      "Host name or IP address of the new node, optionally with its mesh port; the URL of its page; or a multiaddr",
+    ),
 });
 export type PendingNodeLookup = z.infer<typeof pendingNodeLookupSchema>;
 

@@ -81,6 +81,13 @@ describe("a node whose set-up code is entered on a member", () => {
     expect(contacts).toBe(0);
   });
 
+  it("can be found by the URL of its page", async () => {
+    const pending = await fixture.pending("new");
+    const member = await fixture.member(mesh);
+    const address = `https://${pending.address.split("/")[2]}:8080/setup`;
+    expect(await fixture.until(member.enrolment.lookUp({ address }))).toMatchObject({ name: "new" });
+  });
+
   it("can be found by its address without multicast", async () => {
     const pending = await fixture.pending("new");
     const member = await fixture.member(mesh);

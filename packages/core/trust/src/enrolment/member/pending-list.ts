@@ -161,8 +161,10 @@ async function resolve(address: string): Promise<readonly string[]> {
 }
 
 function parse(address: string): JoinTarget {
+  // People paste the address of the Pi's page, whose port is not that of the mesh.
+  const host = /^https?:\/\//i.test(address) ? URL.parse(address)?.hostname : undefined;
   try {
-    return parseJoinTarget(address);
+    return parseJoinTarget(host ?? address);
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;
     const message = "must be a host name or IP address, with or without :port, or a multiaddr";

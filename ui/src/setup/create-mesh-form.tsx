@@ -3,7 +3,7 @@ import {
   parseInput,
   type SessionStatus,
   setupRequestSchema,
-  toNodeName,
+  toMeshName,
   userNamesOf,
 } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
@@ -49,7 +49,7 @@ export function CreateMeshForm({ knownCode, status }: Properties) {
     const user = userNamesOf(userName);
     const request = {
       code: entered.state === "complete" ? entered.code : "",
-      meshName: toNodeName(meshName),
+      meshName: toMeshName(meshName),
       meshDisplayName: meshName,
       nodeName: nodeName.trim(),
       timeZone,

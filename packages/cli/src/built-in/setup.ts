@@ -8,7 +8,7 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { type Client, createClient } from "@pi-controller/client";
-import { isSelfSignedError, MeshError, toNodeName, userNamesOf } from "@pi-controller/schema";
+import { isSelfSignedError, MeshError, toMeshName, userNamesOf } from "@pi-controller/schema";
 import { login, OWN_PEER, urlOf } from "../connection/login.ts";
 import { TOKEN_DAYS } from "./logins.ts";
 import { askNewPassword } from "./new-password.ts";
@@ -58,7 +58,7 @@ async function setUp(args: readonly string[], environment: CommandEnvironment): 
   const password = await askNewPassword(environment);
   const request = {
     code: code.trim(),
-    meshName: toNodeName(name),
+    meshName: toMeshName(name),
     meshDisplayName: name,
     userName,
     userDisplayName,

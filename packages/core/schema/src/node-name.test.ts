@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toLabelValue, toNodeName } from "./node-name.ts";
+import { toLabelValue, toMeshName, toNodeName } from "./node-name.ts";
 import { labelsSchema, nodeNameSchema } from "./primitives.ts";
 
 describe("toNodeName", () => {
@@ -24,3 +24,8 @@ describe("toLabelValue", () => {
     );
   });
 });
+
+it.each([
+  ["My Home", "my-home"],
+  ["Дом", "mesh"],
+])("names the mesh %s %s", (displayName, name) => expect(toMeshName(displayName)).toBe(name));

@@ -30,6 +30,11 @@ export function slugOf(text: string): string {
   return /[a-z0-9]/i.test(text.normalize("NFKD")) ? toNodeName(text) : "";
 }
 
+/** The name that goes with a mesh's display name. */
+export function toMeshName(displayName: string): string {
+  return slugOf(displayName) || "mesh";
+}
+
 /**
  * Adds a suggestion to the message of a name that was refused for its characters.
  *

@@ -191,8 +191,8 @@ function requirementsText(requirements: RevisionView["requirements"]): string {
   return `Requires ${parts.join(", ")}${isRecommendOnly ? " (scaling is only recommended)" : ""}`;
 }
 
-/** The replicas in each cluster, and the calculations behind them. */
-export async function planText(plan: Plan, width?: number): Promise<string> {
+/** The replicas in each cluster. @param details goes before the warnings */
+async function planText(plan: Plan, width: number | undefined, details = ""): Promise<string> {
   const rows = plan.units.flatMap(({ cluster, functions, store }) => [
     ...functions.map(({ maxReplicas, name, replicas }) => ({
       cluster,
@@ -214,6 +214,17 @@ export async function planText(plan: Plan, width?: number): Promise<string> {
       ],
       width,
     ),
+    details,
+    lines(
+      ...plan.warnings.map((text) => `Warning: ${text}`),
+      ...plan.obstacles.map((text) => `Problem: ${text}`),
+    ),
+  );
+}
+
+/** The calculations behind the replicas, and the uptimes that they rest on. */
+async function calculationsText(plan: Plan, width: number | undefined): Promise<string> {
+  return paragraphs(
     ...plan.calculations.map(({ availability, explanation, subject }) =>
       lines(`${subject}: ${percent(availability)} available`, ...explanation.map((line) => `  ${line}`)),
     ),
@@ -225,10 +236,6 @@ export async function planText(plan: Plan, width?: number): Promise<string> {
         { title: "Uptime", of: ({ basis, uptime }) => `${percent(uptime)} (${basis})` },
       ],
       width,
-    ),
-    lines(
-      ...plan.warnings.map((text) => `Warning: ${text}`),
-      ...plan.obstacles.map((text) => `Problem: ${text}`),
     ),
   );
 }
@@ -245,6 +252,6 @@ export async function appliedDeploymentText(
   const outcome = plan.obstacles.length > 0 ? "refused" : `${change}, revision ${revision}`;
   return paragraphs(
     lines(`App ${id}: ${outcome}${isDryRun ? " (dry run)" : ""}`),
-    await planText(plan, width),
+    await planText(plan, width, isDryRun ? await calculationsText(plan, width) : ""),
   );
 }

@@ -44,9 +44,9 @@ export const applyCommand: CustomCommand = {
 const exportFlags = { context: contextFlag } as const;
 
 export const exportCommand: CustomCommand = {
-  summary: "Print the devices, rules, jobs and apps as a file for pictl apply",
+  summary: "Print the labels, devices, rules, jobs and apps as a file for pictl apply",
   description:
-    "It includes schedules and services, with the names of their secrets but not the values.\nOf apps it has the settings; pictl apps files saves their files.",
+    "It includes schedules and services, with the names of their secrets but not the values.\nOf apps it has the settings; pictl apps files saves their files.\nIt leaves out clusters and flags; pictl clusters list and pictl mesh flags list print those with -o yaml.",
   flags: exportFlags,
   example: "> home.yaml",
   async run(args, { terminal, withMesh }) {

@@ -13,6 +13,7 @@ import { findCommand } from "../tree/find-command.ts";
 import { descriptionOf } from "./describe-field.ts";
 import { exampleOf } from "./examples.ts";
 import { commandHelp, usageOf } from "./help.ts";
+import { groupHelp } from "./lists.ts";
 
 describe("the usage of a command", () => {
   it("shows the required arguments and their flag forms", () => {
@@ -83,4 +84,9 @@ describe("the help of every command", () => {
       await expect(input, example).resolves.toBeDefined();
     }
   });
+});
+
+it("says in the help for clusters how to upgrade one", () => {
+  const [, command = ""] = /To upgrade a cluster: pictl (.*)/.exec(groupHelp(["clusters"]) ?? "") ?? [];
+  expect(findCommand(command.split(" "))?.command.load()).toMatchObject({ name: "clusters.upgrade" });
 });

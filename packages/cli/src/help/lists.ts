@@ -24,6 +24,11 @@ const EXAMPLES: readonly Row[] = [
   ["pictl help all", "List all commands"],
 ];
 
+/** Commands that people look for under another noun than their own. */
+const RELATED: ReadonlyMap<string, string> = new Map([
+  ["clusters", "To upgrade a cluster: pictl updates k3s install"],
+]);
+
 export function generalHelp(): string {
   return sections([
     "pictl controls a Pi-Controller mesh.",
@@ -70,6 +75,7 @@ export function groupHelp(words: readonly string[]): string | undefined {
     own && commandHelp(own).trimEnd(),
     `Usage: pictl ${group} VERB [ARGUMENT ...]`,
     ...lists,
+    RELATED.get(group),
     `For details and an example: pictl ${group} VERB --help`,
   ]);
 }

@@ -83,7 +83,7 @@ const architectures = z
   .min(1)
   .max(releaseArchitectures.length)
   .default(["arm64"])
-  .describe("Processor architectures to download for");
+  .describe("Processor architectures to download for; x64 is amd64 in the names of the files");
 
 export const listReleases = procedure({
   name: "k3s-releases.list",
@@ -168,3 +168,8 @@ export const uploadReleaseFile = uploadProcedure({
   http: { method: "PUT", path: `${releases}/{version}/{fileName}`, status: 201 },
   maxBytes: MAX_RELEASE_FILE_BYTES,
 });
+
+/** An architecture for messages. K3s's files have another name for x64. */
+export function architectureText(architecture: string): string {
+  return architecture === "x64" ? "x64 (amd64)" : architecture;
+}

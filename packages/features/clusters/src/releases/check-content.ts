@@ -6,6 +6,7 @@ import { createGunzip, createZstdDecompress } from "node:zlib";
 import type { FileStore, StoredFile, TransferOptions } from "@pi-controller/files";
 import { MeshError } from "@pi-controller/schema";
 import {
+  architectureText,
   describeFileName,
   MAX_RELEASE_FILE_BYTES,
   type ReleaseArchitecture,
@@ -127,5 +128,6 @@ function checkProgram(
     refuse("is not a Linux program");
   const machine = head.readUInt16LE(18);
   const found = machines[machine] ?? `machine type ${machine}`;
-  if (found !== architecture) refuse(`is a program for ${found}, not for ${architecture}`);
+  if (found !== architecture)
+    refuse(`is a program for ${architectureText(found)}, not for ${architectureText(architecture)}`);
 }

@@ -1,7 +1,7 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { TransferOptions } from "@pi-controller/files";
 import { MeshError } from "@pi-controller/schema";
-import type { ReleaseArchitecture } from "../contract/k3s-release.ts";
+import { architectureText, type ReleaseArchitecture } from "../contract/k3s-release.ts";
 import type { K3sReleases } from "../ports.ts";
 import { compareVersions } from "../survey/k3s-version.ts";
 import type { OfficialFileDownloader } from "./official-file-downloader.ts";
@@ -49,7 +49,7 @@ export class ReleaseProvider implements K3sReleases {
     if (recommended !== undefined) return recommended;
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `This mesh has no K3s files for ${architectures.join(" and ")}, and cannot reach the internet: upload the files first`,
+      `This mesh has no K3s files for ${architectures.map(architectureText).join(" and ")}, and cannot reach the internet: upload the files first`,
     );
   }
 
@@ -156,7 +156,7 @@ function cannotHave(version: string, architecture: string, reason: string): Mesh
   const lapsed = 'upload them, or run "pictl security signatures renew"';
   return new MeshError(
     "FAILED_PRECONDITION",
-    `This mesh has no confirmed files of K3s ${version} for ${architecture} (${lapsed}), and cannot download them: ${reason}`,
+    `This mesh has no confirmed files of K3s ${version} for ${architectureText(architecture)} (${lapsed}), and cannot download them: ${reason}`,
     { manual: "guides/clusters#without-internet" },
   );
 }

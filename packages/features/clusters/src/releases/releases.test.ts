@@ -200,7 +200,7 @@ describe("K3s releases", () => {
 
   it.each([
     ["a web page", "k3s-arm64", Buffer.from("<!DOCTYPE html><html>Log in</html>".padEnd(5_000)), /web page/],
-    ["for another architecture", "k3s-arm64", programFor(X64), /program for x64, not for arm64/],
+    ["for another architecture", "k3s-arm64", programFor(X64), /program for x64 \(amd64\), not for arm64/],
     ["text", "k3s", Buffer.from("404: Not Found"), /not a Linux program/],
     [
       "a truncated binary",

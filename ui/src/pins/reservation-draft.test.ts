@@ -54,6 +54,12 @@ describe("requestOf", () => {
     expect(request.keep).toBeUndefined();
   });
 
+  it("gives the limits of a duty cycle in percent", () => {
+    expect(() => requestOf({ ...emptyDraft, kind: "pwm", dutyPercent: "150" }, place)).toThrow(
+      "between 0 and 100",
+    );
+  });
+
   it("takes a duty cycle in percent and a wait in seconds", () => {
     const request = requestOf(
       { ...emptyDraft, kind: "pwm", dutyPercent: "7.5", frequencyHz: "50", waitSeconds: "1.5" },

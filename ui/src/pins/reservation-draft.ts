@@ -119,6 +119,9 @@ function modeOf(draft: ReservationDraft): object {
     return { kind: "output", drive, initial, activeLow };
   }
   const percent = amountIn(draft.dutyPercent, "%");
+  // The schema's limits are fractions.
+  if (typeof percent === "number" && (percent < 0 || percent > 100))
+    throw fieldError("Invalid duty cycle", "mode.dutyCycle", "must be between 0 and 100");
   return {
     kind: "pwm",
     method: draft.method,

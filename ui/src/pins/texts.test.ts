@@ -18,7 +18,7 @@ describe("modeText", () => {
       { kind: "input", pull: "up", edges: "both", debounceMs: 5 },
       "input, pull-up, both edges, debounced 5 ms",
     ],
-    [{ kind: "pwm", method: "hardware", frequencyHz: 50 }, "hardware PWM, 50 Hz"],
+    [{ kind: "pwm", method: "hardware", frequencyHz: 50 }, "hardware PWM"],
     [{ kind: "i2c" }, "I2C device"],
   ])("describes %j", (mode, text) => {
     expect(modeText(gpioModeSchema.parse(mode))).toBe(text);

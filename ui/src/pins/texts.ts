@@ -27,11 +27,8 @@ export function modeText(mode: GpioMode): string {
         `starts ${mode.initial}`,
       ]);
     case "pwm":
-      return listed([
-        mode.method === "auto" ? "PWM" : `${mode.method} PWM`,
-        formatFrequency(mode.frequencyHz),
-        mode.inverted ? "inverted" : "",
-      ]);
+      // The frequency is shown with the value, because a write can change it.
+      return listed([mode.method === "auto" ? "PWM" : `${mode.method} PWM`, mode.inverted ? "inverted" : ""]);
     case "i2c":
       return "I2C device";
     case "spi":

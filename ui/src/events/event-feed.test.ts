@@ -116,10 +116,10 @@ describe("matchesEvent", () => {
 });
 
 describe("eventTypeChoices", () => {
-  it("offers each area before its types", () => {
+  it("offers a short list of topics in plain words", () => {
     const choices = eventTypeChoices();
-    expect(choices[0]).toBe("cluster.node.*");
-    expect(choices.indexOf("hardware.voltage.*")).toBe(choices.indexOf("hardware.voltage.low") - 1);
-    expect(new Set(choices).size).toBe(choices.length);
+    expect(choices).toContainEqual(["cluster.*", "Nodes"]);
+    expect(choices).toContainEqual(["jobs.*", "Jobs"]);
+    expect(choices.length).toBeLessThan(30);
   });
 });

@@ -6,6 +6,7 @@ import {
   eventTypesOf,
   type MeshEvent,
 } from "@pi-controller/schema";
+import { compareText } from "../format/names.ts";
 import { formatCelsius } from "../format/quantity.ts";
 import { formatClockError, formatDuration, formatMoment } from "../format/time.ts";
 
@@ -32,13 +33,26 @@ export function subjectOf(event: MeshEvent, names: ReadonlyMap<string, string>):
   return names.get(event.node) ?? (typeof name === "string" ? name : null);
 }
 
-/** The choices of the type filter: a wildcard for each area, followed by its types. Node events come first. */
-export function eventTypeChoices(): readonly string[] {
-  const types = [...eventTypes.keys()];
-  const areaOf = (type: string) => type.replace(/[^.]+$/, "*");
-  const wildcards = types.map(areaOf).toSorted();
-  const areas = [...new Set(["cluster.node.*", ...wildcards])];
-  return areas.flatMap((area) => [area, ...types.filter((type) => areaOf(type) === area)]);
+/** For the first words of event types that are not what the page calls them. */
+const TOPIC_TITLES: Readonly<Record<string, string>> = {
+  backup: "Backups",
+  cluster: "Nodes",
+  deployments: "Apps in clusters",
+  gpio: "Pins",
+  kubernetes: "Clusters",
+  operation: "Operations",
+  upgrades: "Updates",
+};
+
+/** The choices of the type filter: a wildcard and a title for each topic, in alphabetical order. */
+export function eventTypeChoices(): readonly (readonly [string, string])[] {
+  const topics = new Set([...eventTypes.keys()].map((type) => type.replace(/\..*/, "")));
+  return [...topics]
+    .map(
+      (topic) =>
+        [`${topic}.*`, TOPIC_TITLES[topic] ?? topic.replace(/^./, (first) => first.toUpperCase())] as const,
+    )
+    .sort(([, one], [, other]) => compareText(one, other));
 }
 
 function describeKnown(event: MeshEvent, nodeName: (id: string) => string): EventText | undefined {

@@ -86,8 +86,9 @@ interface FilterProperties {
 
 function TypeFilter({ value, onChange }: FilterProperties) {
   const known = eventTypeChoices();
-  const types = value === "" || known.includes(value) ? known : [value, ...known];
-  return <InlineSelect label="Type" value={value} choices={[ALL, ...asChoices(types)]} onChange={onChange} />;
+  // A link may name a single type.
+  const linked = value === "" || known.some(([type]) => type === value) ? [] : asChoices([value]);
+  return <InlineSelect label="Type" value={value} choices={[ALL, ...linked, ...known]} onChange={onChange} />;
 }
 
 function NodeFilter({ value, onChange }: FilterProperties) {

@@ -54,7 +54,6 @@ function peerFacts(view: MeshView): readonly Fact[] {
     ["ID", <code key="id">{view.node}</code>],
     ["Version", view.version],
     ["Started", <Ago key="started" timestamp={view.startedAt} />],
-    ["Boot epoch", String(view.bootEpoch)],
     ["Clock", formatMoment(view.asOf)],
     ["Mesh addresses", <CodeList key="addresses" texts={view.addresses} />],
   ];

@@ -22,15 +22,12 @@ export function NodeFacts({ node }: { readonly node: NodeView }) {
 }
 
 function nodeFacts(node: NodeView): readonly Fact[] {
-  const { membership } = node;
   const peer = node.kind === "peer";
   return [
     ["ID", <code key="id">{node.id}</code>],
     ["Kind", peer ? "peer" : "registered manually"],
     peer && (node.remote === true || siteOf(node) !== "") && ["Site", siteText(node)],
     peer && ["Version", node.version ?? "unknown"],
-    peer && ["Boot epoch", `${membership.bootEpoch} (increases with every start)`],
-    peer && ["Incarnation", `${membership.incarnation} (increases when it refutes a suspicion)`],
     peer && ["Private keys", node.keysInTpm === true ? "in the TPM" : "on disk"],
     node.clockBehindByMs !== undefined && [
       "Clock",

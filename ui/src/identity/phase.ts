@@ -41,7 +41,7 @@ export function endReasonOf(
 ): EndReason | null {
   const was = before?.principal ?? null;
   if (was === null || after.principal !== null) return null;
-  return after.isUserDisabled === true ? "disabled" : (expected ?? "expired");
+  return after.disabledUserId === was.userId ? "disabled" : (expected ?? "expired");
 }
 
 /** Changes with the user or their rights, so that the UI can discard the previous user's state. */

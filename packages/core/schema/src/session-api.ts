@@ -158,8 +158,8 @@ export const sessionStatusSchema = z.object({
   /** Omitted if it equals `meshName`. */
   meshDisplayName: z.string().optional(),
   principal: principalViewSchema.nullable(),
-  /** True if the request's cookie is of a session that has ended because its user is disabled. */
-  isUserDisabled: z.boolean().optional(),
+  /** For the web UI: the user whose session in this browser has ended because they are disabled. */
+  disabledUserId: z.string().optional(),
   /** Up to 16 nodes, alive ones first, so that any user can go on if this one goes down. Omitted without a login. */
   nodes: z.array(entryNodeSchema).optional(),
   /** The name of the OpenID provider, if one is configured. */

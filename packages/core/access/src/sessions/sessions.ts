@@ -73,7 +73,7 @@ export class Sessions implements Service {
   readonly #authorityWork = new Set<Promise<void>>();
   readonly #subscriptions = new Subscriptions();
   /** The ended sessions of users who are disabled, so that their browsers can say why. */
-  #ofDisabledUsers: readonly Pick<Session, "secretHash" | "userId">[] = [];
+  #ofDisabledUsers: readonly Pick<Session, "pageKeyHash" | "userId">[] = [];
 
   constructor(components: SessionsComponents) {
     this.#components = components;
@@ -127,10 +127,13 @@ export class Sessions implements Service {
     await store.sync();
   }
 
-  /** Whether this secret's session has ended because its user is disabled. A restart forgets that. */
-  isOfDisabledUser(secret: string): boolean {
-    const wanted = hashOf(secret);
-    return this.#ofDisabledUsers.some(({ secretHash }) => secretHash === wanted);
+  /**
+   * The id of the disabled user whose session in this browser has ended; a restart forgets it. It goes by the page key, because the
+   * first refusal deletes the cookie.
+   */
+  disabledUserOf(pageKey: string): string | undefined {
+    const wanted = hashOf(pageKey);
+    return this.#ofDisabledUsers.findLast(({ pageKeyHash }) => pageKeyHash === wanted)?.userId;
   }
 
   /** The user name of the person who logs in with this text; undefined if there is none. */
@@ -328,7 +331,7 @@ export class Sessions implements Service {
     const ended = store.list().filter((session) => !isMember || !sessionHolds(session, view));
     this.#ofDisabledUsers = [...this.#ofDisabledUsers, ...ended]
       .filter(({ userId }) => view.users.get(userId)?.disabled)
-      .map(({ secretHash, userId }) => ({ secretHash, userId }));
+      .map(({ pageKeyHash, userId }) => ({ pageKeyHash, userId }));
     store.end(ended.map(({ id }) => id));
   }
 }

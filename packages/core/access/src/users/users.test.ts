@@ -141,11 +141,11 @@ describe("Users", () => {
   it("tells a session's browser that its user is disabled, for as long as that is so", async () => {
     const bob = await create();
     const { sessions } = here.logins;
-    const { secret } = await sessions.login({ userName: "bob", password: BOB_PASSWORD }, origin());
+    await sessions.login({ userName: "bob", password: BOB_PASSWORD }, { ...origin(), pageKey: "key" });
     await change(bob.id, { disabled: true });
-    expect([secret, "another"].map((each) => sessions.isOfDisabledUser(each))).toEqual([true, false]);
+    expect(["key", "another"].map((each) => sessions.disabledUserOf(each))).toEqual([bob.id, undefined]);
     await change(bob.id, { disabled: false });
-    expect(sessions.isOfDisabledUser(secret)).toBe(false);
+    expect(sessions.disabledUserOf("key")).toBeUndefined();
   });
 
   it("ends all sessions and tokens of a disabled user", async () => {

@@ -1,4 +1,5 @@
 import type { SecurityUseCases } from "@pi-controller/access";
+import { PAGE_KEY_HEADER } from "@pi-controller/access/contract";
 import {
   loginRequestSchema,
   MeshError,
@@ -50,10 +51,9 @@ export function sessionRoutes(security: Pick<SecurityUseCases, "sessions" | "sta
       answers: {
         200: { description: "The node and, if you are logged in, the login", body: sessionStatusSchema },
       },
-      handle({ caller: { credentials, principal } }) {
-        const isUserDisabled =
-          credentials.session !== undefined && sessions.isOfDisabledUser(credentials.session);
-        return { status: 200, body: { ...status(principal), ...(isUserDisabled && { isUserDisabled }) } };
+      handle({ caller: { principal }, rawHeaders }) {
+        const disabledUserId = sessions.disabledUserOf(rawHeaders[PAGE_KEY_HEADER]?.toString() ?? "");
+        return { status: 200, body: { ...status(principal), ...(disabledUserId && { disabledUserId }) } };
       },
     }),
     route({

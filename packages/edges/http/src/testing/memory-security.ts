@@ -109,7 +109,7 @@ export class MemorySecurity implements SecurityUseCases {
       return this.openSession(userName);
     },
     logout: async (secret) => void this.#sessions.delete(secret),
-    isOfDisabledUser: () => false,
+    disabledUserOf: () => undefined,
     userNameOf: (typed) => (Object.hasOwn(accounts, typed) ? typed : undefined),
     list: (acting, all) => this.#sessionViews(acting, all),
     jwt: async () => ({ token: `${SECRET}.jwt`, expiresAt: "2026-11-21T10:05:00.000Z" }),

@@ -35,6 +35,16 @@ export function describeLocksFlagsAndTerminal(ui: () => OneNodeUi): void {
       await expectFits(page, "locks");
     });
 
+    it("takes and releases a lock", async () => {
+      await page.goto(`${peer.url}/locks`);
+      await button("Take a lock…").click();
+      await field("Name").fill("deploy");
+      await expectFits(page, "locks-take");
+      await button("Take").click();
+      await button("Release deploy").click();
+      await expect.poll(() => peer.send("GET", "/api/v2/locks/deploy")).toMatchObject({ status: 404 });
+    });
+
     it("undoes a change to a flag", async () => {
       await page.goto(`${peer.url}/flags`);
       await button("Add flag…").click();

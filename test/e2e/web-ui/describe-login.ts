@@ -67,6 +67,8 @@ async function setUpSecondFactor(page: Page, { password }: Person, step: string)
   await press(page, "Turn on");
   await page.getByRole("list", { name: "Recovery codes" }).waitFor();
   await expectFits(page, `${step}-codes`);
+  // They are shown only once, and browsers treat a second Escape differently.
+  for (const _ of [1, 2]) await page.keyboard.press("Escape");
   await press(page, "I have saved them");
   return secret;
 }
@@ -91,6 +93,9 @@ function describeSecondFactor(ui: () => OneNodeUi): void {
         await addUser(peer, "otto", ["operator"]),
       ];
       const admin = await openLoggedIn(cleanup, browser, `${peer.url}/security`, ines);
+      await press(admin.page, "Set up");
+      await admin.page.locator(".totp-key").waitFor();
+      await press(admin.page, "Cancel");
       await press(admin.page, "Set up");
       await setUpSecondFactor(admin.page, ines, "second-factor");
       await admin.page.getByText("Recovery codes left: 10").waitFor();

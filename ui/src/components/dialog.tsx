@@ -31,7 +31,8 @@ export function Dialog({ title, manual, onClose, wide = false, guarded = false, 
       onCancel={(event) => {
         if (guarded) event.preventDefault();
       }}
-      onClose={onClose}
+      // Browsers let a second Escape close it all the same.
+      onClose={guarded ? () => dialog.current?.showModal() : onClose}
     >
       <h2 id={titleId}>{title}</h2>
       {children}

@@ -56,7 +56,7 @@ export function SecondFactorPanel() {
       {status !== null && <State status={status} />}
       {dialog === "set up" && (
         <Dialog title="Set up a second factor" onClose={close}>
-          <SetupForm onDone={changed} />
+          <SetupForm onDone={changed} onCancel={close} />
         </Dialog>
       )}
       {dialog === "renew" && (
@@ -72,7 +72,7 @@ export function SecondFactorPanel() {
         </CodeDialog>
       )}
       {codes !== null && (
-        <Dialog title="Save your recovery codes" onClose={() => setCodes(null)}>
+        <Dialog title="Save your recovery codes" onClose={() => setCodes(null)} guarded>
           <RecoveryCodes codes={codes} onDone={() => setCodes(null)} />
         </Dialog>
       )}

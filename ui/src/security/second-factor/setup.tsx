@@ -11,8 +11,14 @@ import { saveText } from "../../forms/files.tsx";
 import { CONFIRMED, Form } from "../../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 
+interface SetupProperties {
+  readonly onDone: (recoveryCodes: readonly string[]) => void;
+  /** Left out where the user has no choice. */
+  readonly onCancel?: () => void;
+}
+
 /** Shows a new key, and turns the second factor on with its first code. */
-export function SetupForm({ onDone }: { readonly onDone: (recoveryCodes: readonly string[]) => void }) {
+export function SetupForm({ onCancel, onDone }: SetupProperties) {
   const client = useClient();
   const [setup, setSetup] = useState<SecondFactorSetup | null>(null);
   const [code, setCode] = useState("");
@@ -23,8 +29,16 @@ export function SetupForm({ onDone }: { readonly onDone: (recoveryCodes: readonl
     () => void beginning.run(async () => setSetup(await client.call(beginSecondFactor, {}, CONFIRMED))),
     [],
   );
-  if (beginning.error !== null) return <SubmissionError of={beginning} what="Could not generate a key" />;
-  if (setup === null) return <p role="status">Generating a key…</p>;
+  const cancel = onCancel && <Button text="Cancel" onClick={onCancel} />;
+  if (setup === null) {
+    return (
+      <>
+        {beginning.error === null && <p role="status">Generating a key…</p>}
+        <SubmissionError of={beginning} what="Could not generate a key" />
+        <div class="actions">{cancel}</div>
+      </>
+    );
+  }
   const { secret, uri } = setup;
   const confirm = async () =>
     onDone((await client.call(confirmSecondFactor, { secret, code, password }, CONFIRMED)).recoveryCodes);
@@ -34,6 +48,7 @@ export function SetupForm({ onDone }: { readonly onDone: (recoveryCodes: readonl
       busyText="Turning on…"
       disabled={code === "" || password === ""}
       onSubmit={confirm}
+      secondary={cancel}
     >
       <p>Scan this with an authenticator app, such as Aegis, Google Authenticator or 1Password.</p>
       <div class="totp-key">

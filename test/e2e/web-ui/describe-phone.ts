@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { expectFits, onPhone, openAsAdmin } from "../../support/browser.ts";
+import { expectFits, onPhone, openAsAdmin, stopButton } from "../../support/browser.ts";
 import { Cleanup } from "../../support/peer-process.ts";
 import type { OneNodeUi } from "./shared.ts";
 
@@ -7,6 +7,16 @@ export function describePhoneLayout(ui: () => OneNodeUi): void {
   describe("on a phone", () => {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
+
+    it("the smallest screen has room for the node's name", async () => {
+      const { browser, peer } = ui();
+      const { page } = await openAsAdmin(cleanup, browser, peer, { viewport: { width: 320, height: 568 } });
+      await stopButton(page).waitFor();
+      const hiddenPx = await page
+        .locator(".peer-name")
+        .evaluate((name) => name.scrollWidth - name.clientWidth);
+      expect(hiddenPx).toBe(0);
+    });
 
     it("the main pages fit the screen, in light and dark", async () => {
       const { browser, peer } = ui();

@@ -81,6 +81,30 @@ export function describeOverview(ui: () => TwoNodeUi): void {
       await outage.waitFor({ state: "detached" });
       expect(complaints).toEqual([]);
     });
+
+    it("loads again what was unavailable, once a node is back", async () => {
+      const { browser, first, second, restart } = ui();
+      const { page } = await openAsAdmin(cleanup, browser, first);
+      await second.kill("SIGKILL");
+      await attention(page).getByRole("link", { name: "pi-b is down", exact: true }).waitFor();
+      // This panel is loaded only once.
+      const json = {
+        type: "about:blank",
+        title: "",
+        status: 503,
+        code: "UNAVAILABLE",
+        detail: "No answer from pi-b",
+        correlationId: "test",
+      };
+      await page.route("**/session/second-factor", (route) =>
+        route.fulfill({ status: 503, contentType: "application/problem+json", json }),
+      );
+      await goToPage(page, "Security");
+      await page.getByRole("region", { name: "Second factor" }).getByRole("alert").waitFor();
+      await page.unrouteAll();
+      await restart(second);
+      await page.getByText("Your second factor is off.").waitFor();
+    });
   });
 }
 

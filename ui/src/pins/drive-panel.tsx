@@ -7,7 +7,7 @@ import { usePinRights } from "../context.ts";
 import { Field, FieldFrame, SelectField } from "../forms/fields.tsx";
 import { amountIn, filledIn } from "../forms/filled-in.ts";
 import { problemsOf } from "../forms/submission.tsx";
-import { useSession } from "../session/session-context.ts";
+import { useSession, useWhenNodeIsBack } from "../session/session-context.ts";
 import { latestWrite } from "./latest-write.ts";
 import type { PinSignal } from "./pin-signal.ts";
 import { formatTerm } from "./texts.ts";
@@ -155,6 +155,7 @@ function usePinWriter(view: GpioView, applyWithinMs: number | null): PinWriter {
   const { client } = useSession();
   const [wanted, setWanted] = useState<GpioValue | null>(null);
   const [error, setError] = useState<MeshError | null>(null);
+  useWhenNodeIsBack(error, () => setError(null));
   const send = async (value: GpioValue) => {
     try {
       await client.call(writePin, {

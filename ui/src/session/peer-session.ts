@@ -74,6 +74,10 @@ export class PeerSession {
   readonly names = computed(
     () => new Map((this.nodes.value?.value ?? []).map((node) => [node.id, shownName(node)])),
   );
+  /** The number of nodes that are up. */
+  readonly aliveCount = computed(
+    () => this.nodes.value?.value.filter(({ membership }) => membership.state === "alive").length ?? 0,
+  );
   readonly lost = computed(() => this.connection.value.phase === "lost");
   /** The peer's wall clock, which all of its timestamps use. */
   readonly peerClock = computed<PeerClock | null>(() => {

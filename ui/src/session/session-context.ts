@@ -80,6 +80,19 @@ export function shortId(id: string): string {
   return id.length <= 14 ? id : `…${id.slice(-8)}`;
 }
 
+/** Calls back when a node comes back, if the error says that one could not be reached. */
+export function useWhenNodeIsBack(error: MeshError | null, onBack: () => void): void {
+  const { aliveCount } = useSession();
+  useEffect(() => {
+    if (error?.code !== "UNAVAILABLE" && error?.code !== "DEADLINE_EXCEEDED") return undefined;
+    let before = aliveCount.peek();
+    return aliveCount.subscribe((count) => {
+      if (count > before) onBack();
+      before = count;
+    });
+  }, [error]);
+}
+
 /** The state of data requested from the peer. */
 export interface Loaded<Value> {
   /** The latest response; null before the first. */
@@ -91,8 +104,8 @@ export interface Loaded<Value> {
 }
 
 /**
- * Loads data on mount, when one of `dependencies` changes, and after a reconnection. The previous value stays available
- * while it reloads.
+ * Loads data on mount, when one of `dependencies` changes, after a reconnection, and when a node that it needs is back.
+ * The previous value stays available while it reloads.
  */
 export function useLoaded<Value>(
   load: (client: CoreClient, call: CallOptions) => Promise<Value>,
@@ -124,6 +137,7 @@ export function useLoaded<Value>(
     return () => cancelled.abort();
   }, [session, round, reconnects, ...dependencies]);
   const reload = () => setRound((before) => before + 1);
+  useWhenNodeIsBack(error, reload);
   const replace = (next: Value) => {
     setValue(next);
     if (inFlight.current === null) return;
@@ -194,11 +208,13 @@ export function usePages<Page extends LogPage>(
       cancelled.abort();
     };
   }, [session, round, ...dropOn, ...readOn]);
+  const reload = () => setRound((before) => before + 1);
+  useWhenNodeIsBack(error, reload);
   const cursor = value?.nextCursor ?? null;
   return {
     value,
     error,
-    reload: () => setRound(round + 1),
+    reload,
     /** Whether older entries can be loaded. */
     more: cursor !== null && (value?.items.length ?? 0) < MAX_ENTRIES,
     loadMore: () => void read(cursor, {}),

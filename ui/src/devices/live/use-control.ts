@@ -58,6 +58,11 @@ export function useControlThrough(store: Operator, device: Device, rules: readon
   useLayoutEffect(() => {
     if (!isLockedOut) setProblem(null);
   }, [isLockedOut]);
+  const isReachable = device.state.status !== "unknown";
+  // So is a failure once the device's node is back.
+  useLayoutEffect(() => {
+    if (isReachable) setProblem(null);
+  }, [isReachable]);
   const write = useMemo(
     () => commandQueue(store, name, { isMounted: () => isMounted.current, setProblem }),
     [store, name],

@@ -3,7 +3,7 @@
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SessionList } from "@pi-controller/schema";
-import type { BrowserContext, Page } from "playwright-core";
+import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { buildUi, uiDirectory } from "../../scripts/build-ui.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -30,6 +30,7 @@ afterAll(() => cleanup.run());
 let home: PeerProcess;
 let other: PeerProcess;
 let shed: PeerProcess;
+let browser: Browser;
 let phone: BrowserContext;
 let page: Page;
 let files: string;
@@ -135,7 +136,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
       const root = await (await fetch(`${home.url}/root.pem`)).text();
       // The other node must forward the taps, so the browser finds nothing at the address of the pump's node.
       const addresses = { "pi-a.local": "127.0.0.1", [`127.0.0.1:${portOf(shed)}`]: "~NOTFOUND" };
-      const browser = await launchBrowser(cleanup, undefined, {
+      browser = await launchBrowser(cleanup, undefined, {
         addresses,
         home: homeTrusting(cleanup, [root]),
       });
@@ -221,6 +222,34 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
       // Only the tiles of its own node link to the devices' pages.
       await page.getByRole("link", { name: /Pump$/ }).first().waitFor();
       expect(await banner().count()).toBe(0);
+    });
+
+    it("shows the overview through another node, in a browser that has never opened Home", async () => {
+      const [wall, own] = [await browser.newContext({ viewport: onPhone }), page];
+      wall.setDefaultTimeout(PATIENCE_MS);
+      page = await wall.newPage();
+      try {
+        await page.goto(`https://pi-a.local:${portOf(home)}/overview`);
+        await logInAndStay();
+        await home.kill("SIGKILL");
+        await banner().getByText("This is the mesh as pi-b sees it").waitFor();
+        await page.reload();
+        await page
+          .getByRole("listitem")
+          .filter({ hasText: /pi-a.*offline/i })
+          .waitFor();
+        await page
+          .getByRole("listitem")
+          .filter({ hasText: /pi-b.*°C/ })
+          .waitFor();
+        await expectFits(page, "standby-overview");
+        await expectAccessible(page, "the overview through another node");
+        await restartHome();
+        await page.getByRole("region", { name: "Nodes" }).getByText("3 of 3 up").waitFor();
+      } finally {
+        page = own;
+        await wall.close();
+      }
     });
 
     it("loads the new files by itself when it is opened after an upgrade", async () => {

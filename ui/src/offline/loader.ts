@@ -55,10 +55,13 @@ export function resumeOffline(identity: Identity): void {
   }, USUAL_START_MS);
 }
 
-/** Prepares for an outage of this page's node, once the devices are on the screen. */
-export function useOffline(session: PeerSession, store: DeviceStore): void {
+/**
+ * Prepares for an outage of this page's node.
+ *
+ * @param isReady whether the page shows its content, which should not have to wait for this
+ */
+export function useOffline(session: PeerSession, store: DeviceStore, isReady: boolean): void {
   const identity = useIdentity();
-  const hasDevices = store.devices.value !== null;
   useEffect(() => {
     const source = { session, store, user: identity.key.peek() };
     deviceSource.value = source;
@@ -67,11 +70,11 @@ export function useOffline(session: PeerSession, store: DeviceStore): void {
     };
   }, [session, store]);
   useEffect(() => {
-    if (!hasDevices || !isPossible() || isInstalled.peek()) return;
+    if (!isReady || !isPossible() || isInstalled.peek()) return;
     const prepare = async () => {
       if (await installWorker()) load(identity);
     };
     const timer = setTimeout(() => void prepare(), AFTER_FIRST_TILE_MS);
     return () => clearTimeout(timer);
-  }, [hasDevices]);
+  }, [isReady]);
 }

@@ -15,6 +15,7 @@ import { ageText, type Snapshot } from "./snapshot.ts";
 
 interface BannerProperties {
   readonly snapshot: Snapshot;
+  readonly isOverview: boolean;
   /** The name of the node that the tiles work through; undefined while they are old. */
   readonly through: string | undefined;
   readonly step: "connecting" | "searching" | "failed";
@@ -23,9 +24,12 @@ interface BannerProperties {
 }
 
 /** Says whether the tiles are current, and how to get to the rest of the UI. */
-export function StandbyBanner({ onLogin, snapshot, step, through }: BannerProperties) {
-  const { currentAtMs, home, others } = snapshot;
+export function StandbyBanner({ isOverview, onLogin, snapshot, step, through }: BannerProperties) {
+  const { currentAtMs, home, others, rooms } = snapshot;
   const trouble = navigator.onLine ? `${home.name} is not responding.` : "This device is offline.";
+  const meanwhile = isOverview
+    ? `This is the mesh as ${through} sees it.`
+    : `Your devices work through ${through} meanwhile.`;
   const search = {
     connecting: "",
     searching: "Looking for another node…",
@@ -37,9 +41,9 @@ export function StandbyBanner({ onLogin, snapshot, step, through }: BannerProper
         {/* The age is outside the status, which screen readers would otherwise repeat every second. */}
         <p role="status">
           <strong>{step === "connecting" ? `Connecting to ${home.name}…` : trouble}</strong>{" "}
-          {through === undefined ? search[step] : `Your devices work through ${through} meanwhile.`}
+          {through === undefined ? search[step] : meanwhile}
         </p>
-        {through === undefined && (
+        {through === undefined && rooms.length > 0 && (
           <p>These values are from {ageText(currentAtMs, browserClock.now())}, and may have changed.</p>
         )}
         {step !== "connecting" && (

@@ -50,7 +50,11 @@ interface LiveProperties {
 }
 
 export function LiveTiles(shared: LiveProperties) {
-  const rooms = byRoom(foldParts(shared.devices));
+  const nodes = shared.devices.filter(({ isNode }) => isNode === true);
+  const rooms = [
+    ...byRoom(nodes).map(({ devices }) => ({ name: "Nodes", devices })),
+    ...byRoom(foldParts(shared.devices.filter(({ isNode }) => isNode !== true))),
+  ];
   return (
     <div class="device-rooms">
       {rooms.map((room) => (

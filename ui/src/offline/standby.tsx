@@ -7,8 +7,9 @@ import type { OtherPeer } from "../connection/other-peers.ts";
 import { DEVICES_PATH } from "../devices/paths.ts";
 import type { Identity } from "../identity/identity.ts";
 import { ownUrl, path } from "../route/location.ts";
+import { shownPath } from "../route/shown-path.ts";
 import { pageFetch } from "../start/page-key.ts";
-import { HOME } from "../start/start-page.ts";
+import { HOME, lastStartPage, OVERVIEW } from "../start/start-page.ts";
 import { browserClock, tabVisibility, useSecond } from "../time/page-clock.ts";
 import { Failover } from "./failover.ts";
 import type { Memory } from "./memory.ts";
@@ -29,15 +30,22 @@ interface Properties {
 const shownFailover = signal<Failover | null>(null);
 const isStopOpen = signal(false);
 
-/** Takes the place of Home and the Devices page while their node is away, and of any start page that cannot load. They stay mounted, and lose nothing. */
+/** Takes the place of the overview, Home and the Devices page while their node is away, and of any start page that cannot load. They stay mounted, and lose nothing. */
 export function Standby({ identity, memory }: Properties) {
   const snapshot = memory.snapshot.value;
   const outage = outageOf(identity.status.value, deviceSource.value?.session.lost.value === true);
-  const showsTiles = ["/", HOME, `/${DEVICES_PATH}`].includes(path.value);
+  const showsTiles = ["/", HOME, OVERVIEW, `/${DEVICES_PATH}`].includes(path.value);
+  // Before the node has answered, only the last visit tells which page is the start page.
+  const isOverview = shownPath.value === OVERVIEW && (path.value !== "/" || lastStartPage() === OVERVIEW);
   const isActive = snapshot !== null && outage !== null && showsTiles;
   return (
     <>
-      {isActive && <DuringOutage key={outage} {...{ identity, memory, outage, snapshot }} />}
+      {isActive && (
+        <DuringOutage
+          key={`${outage} ${isOverview}`}
+          {...{ identity, isOverview, memory, outage, snapshot }}
+        />
+      )}
       {/* Only the user closes it, because a dialog that vanishes looks like a stop that has worked. */}
       {isStopOpen.value && (
         <StandbyStopDialog client={stopClient} onClose={() => (isStopOpen.value = false)} />
@@ -54,6 +62,7 @@ function stopClient(): Pick<CoreClient, "call"> {
 }
 
 interface OutageProperties extends Properties {
+  readonly isOverview: boolean;
   readonly outage: Outage;
   readonly snapshot: Snapshot;
 }
@@ -78,8 +87,11 @@ interface PageProperties extends OutageProperties {
   readonly onLogin: () => void;
 }
 
-function StandbyPage({ failsOver, identity, memory, onLogin, outage, snapshot }: PageProperties) {
-  const failover = useMemo(() => createFailover(memory, snapshot, identity.status.peek()?.node), []);
+function StandbyPage({ failsOver, identity, isOverview, memory, onLogin, outage, snapshot }: PageProperties) {
+  const failover = useMemo(
+    () => createFailover(memory, snapshot, { nodeHere: identity.status.peek()?.node, withNodes: isOverview }),
+    [],
+  );
   useEffect(() => (failsOver ? failover.start() : undefined), [failsOver]);
   useLayoutEffect(() => {
     shownFailover.value = failover;
@@ -89,22 +101,27 @@ function StandbyPage({ failsOver, identity, memory, onLogin, outage, snapshot }:
   }, []);
   const link = failover.link.value;
   const hasStop = link !== null && rulesAllow(snapshot.rules, { verb: "create", resource: "gpio-stops" });
+  // The overview's own last picture says more than old tiles would.
+  const isShown = !isOverview || outage !== "lost" || link !== null;
   // The stylesheet hides the parts of the UI that this page replaces.
   useLayoutEffect(() => {
+    if (!isShown) return undefined;
     document.body.dataset["standby"] = hasStop ? "with-stop" : "";
     return () => {
       delete document.body.dataset["standby"];
     };
-  }, [hasStop]);
+  }, [hasStop, isShown]);
+  if (!isShown) return null;
   return (
     <div class={outage === "lost" ? "content" : undefined}>
       <main class="standby">
         <div class="title">
-          <h1>Devices</h1>
+          <h1>{isOverview ? "Overview" : "Devices"}</h1>
           {hasStop && <StandbyStopButton onClick={() => (isStopOpen.value = true)} />}
         </div>
         <StandbyBanner
           snapshot={snapshot}
+          isOverview={isOverview}
           through={link?.node.name}
           step={!failsOver ? "connecting" : failover.hasFailed.value ? "failed" : "searching"}
           onLogin={outage === "taken-over" ? onLogin : undefined}
@@ -119,8 +136,17 @@ function StandbyPage({ failsOver, identity, memory, onLogin, outage, snapshot }:
   );
 }
 
-/** @param nodeHere the node that last answered at the page's own address */
-function createFailover(memory: Memory, snapshot: Snapshot, nodeHere: string | undefined): Failover {
+interface FailoverOptions {
+  /** The node that last answered at the page's own address. */
+  readonly nodeHere: string | undefined;
+  readonly withNodes: boolean;
+}
+
+function createFailover(
+  memory: Memory,
+  snapshot: Snapshot,
+  { nodeHere, withNodes }: FailoverOptions,
+): Failover {
   const nodes = snapshot.others.map((node) => (node.id === nodeHere ? { ...node, url: ownUrl } : node));
   const connect = ({ id, url }: OtherPeer): CoreClient =>
     createCoreClient({
@@ -138,12 +164,17 @@ function createFailover(memory: Memory, snapshot: Snapshot, nodeHere: string | u
   return new Failover(
     {
       connect,
+      withNodes,
       clock: browserClock,
       visibility: tabVisibility,
       onDevices(devices) {
         // Nothing is recorded after a logout.
         if (memory.snapshot.peek() === null) return;
-        memory.record({ ...snapshot, rooms: roomsOf(devices), currentAtMs: browserClock.now() });
+        memory.record({
+          ...snapshot,
+          rooms: roomsOf(devices.filter(({ isNode }) => isNode !== true)),
+          currentAtMs: browserClock.now(),
+        });
       },
       onSessionEnded: () => memory.erase(),
     },

@@ -1,8 +1,10 @@
 // Connects the service worker, the memory and the standby page to the rest of the UI.
+
 import { createCoreClient } from "@pi-controller/client/core";
 import { MeshError } from "@pi-controller/schema";
 import { computed, effect, untracked } from "@preact/signals";
 import { render } from "preact";
+import { maySeeDevices } from "../devices/rights.ts";
 import type { Identity } from "../identity/identity.ts";
 import { ownUrl, query, replaceQuery } from "../route/location.ts";
 import { pageFetch } from "../start/page-key.ts";
@@ -100,7 +102,7 @@ function renewPass(memory: Memory): () => void {
   };
 }
 
-/** Records the tiles whenever the node has said something, which shows that they are current. */
+/** Records the login and the tiles whenever the node has said something, which shows that they are current. */
 function recordValues(identity: Identity, memory: Memory): () => void {
   const rooms = computed(() => {
     const store = deviceSource.value?.store;
@@ -114,11 +116,20 @@ function recordValues(identity: Identity, memory: Memory): () => void {
     const source = deviceSource.value;
     if (status === null || status.principal === null || identity.departure.value !== null) return;
     // The previous user's devices stay on the page until it has been rendered again.
-    if (source?.user !== identity.key.value || source.session.lost.value || rooms.value === null) return;
+    if (source?.user !== identity.key.value || source.session.lost.value || !maySeeDevices(status.principal))
+      return;
     subscribeTo(source.session.refreshes);
     const currentAtMs = browserClock.now();
     const clockOffsetMs = (untracked(() => identity.peerNow()) ?? currentAtMs) - currentAtMs;
     const login = loginOf(status, status.principal, new URL(window.location.href));
-    memory.record({ ...login, clockOffsetMs, currentAtMs, rooms: rooms.value });
+    // The overview does not follow the devices, so their last values keep their age.
+    const before = memory.snapshot.peek();
+    const kept = rooms.value === null && before !== null && isStillOwn(before, status) ? before : undefined;
+    memory.record({
+      ...login,
+      clockOffsetMs,
+      currentAtMs: kept?.currentAtMs ?? currentAtMs,
+      rooms: rooms.value ?? kept?.rooms ?? [],
+    });
   });
 }

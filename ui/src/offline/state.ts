@@ -14,7 +14,7 @@ interface DeviceSource {
   readonly user: string;
 }
 
-/** Where the devices on the page come from; null while it shows none. */
+/** Where the devices on the page come from; null on a page that does not fail over. */
 export const deviceSource = signal<DeviceSource | null>(null);
 
 /** Whether the user has done anything on this page, which a reload might undo. */

@@ -1,3 +1,6 @@
+import { usePassiveDeviceStore } from "../devices/live/use-devices.ts";
+import { maySeeDevices } from "../devices/rights.ts";
+import { useOffline } from "../offline/loader.ts";
 import "./overview.css";
 import { listClusters } from "@pi-controller/client/routes";
 import type { ClusterView } from "@pi-controller/clusters/contract";
@@ -7,7 +10,7 @@ import { lazyPage } from "../components/pages.tsx";
 import { mayWithPins, useMay, usePrincipal } from "../context.ts";
 import { useRecentOperations } from "../operations/use-operation.ts";
 import { NeedsAttention } from "../problems/needs-attention.tsx";
-import { useChanges } from "../session/session-context.ts";
+import { useChanges, useSession } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
 import { MeshPicture } from "./mesh-picture.tsx";
 import { ClustersSummary, OperationsSummary } from "./summaries.tsx";
@@ -28,6 +31,9 @@ const POLL_EVERY_REFRESHES = 8;
 export function OverviewPage() {
   const may = useMay();
   const { rules } = usePrincipal();
+  const session = useSession();
+  // Passive, because following the devices would cost every node something.
+  useOffline(session, usePassiveDeviceStore(), maySeeDevices({ rules }) && session.refreshes.value > 0);
   const operations = useRecentOperations(MAX_OPERATIONS);
   const clusters = usePolled<readonly ClusterView[]>(
     async (client, call) =>

@@ -19,7 +19,7 @@ export function WithDevices({ children, withNodes = false }: Properties) {
   const store = useDeviceStore();
   const session = useSession();
   const { lost } = session;
-  useOffline(session, store);
+  useOffline(session, store, store.devices.value !== null);
   const devices = withNodes ? store.readable : store.devices.value;
   const problem = store.problem.value;
   // The session notices that the peer is back sooner than the stream's next attempt.

@@ -6,12 +6,18 @@ const navigation = (path: string) => ({ method: "GET", mode: "navigate", url: SC
 const script = (path: string) => ({ method: "GET", mode: "cors", url: SCOPE + path }) as const;
 
 describe("kindOf", () => {
-  it.each(["", "devices", "home", "home?view=hall", "?view=hall-2", "?view=", "#oidc-error=UNAVAILABLE"])(
-    "opens the page at '%s' from the cache",
-    (path) => {
-      expect(kindOf(navigation(path), SCOPE)).toBe("page");
-    },
-  );
+  it.each([
+    "",
+    "devices",
+    "overview",
+    "home",
+    "home?view=hall",
+    "?view=hall-2",
+    "?view=",
+    "#oidc-error=UNAVAILABLE",
+  ])("opens the page at '%s' from the cache", (path) => {
+    expect(kindOf(navigation(path), SCOPE)).toBe("page");
+  });
 
   it.each([
     "api/v2/oidc/login",

@@ -15,7 +15,7 @@ export const ICON = "icon.svg";
  * The pages that open from the cache. All other addresses are left to the network, because they may belong to the API, the
  * manual, or a proxy. So is any address with another query, which may be the end of a login at a proxy.
  */
-const CACHED_PAGES = /^(devices|tablet|(home)?(\?view=[a-z\d-]*)?)$/;
+const CACHED_PAGES = /^(devices|overview|tablet|(home)?(\?view=[a-z\d-]*)?)$/;
 
 /**
  * Decides whether the worker answers a request.

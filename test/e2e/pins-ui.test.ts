@@ -335,7 +335,7 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     }
   });
 
-  it("shows display names on the Pins, Events and Mesh pages", async () => {
+  it("shows display names on the Pins, Events and Mesh pages, and in dialogs", async () => {
     const node = await idOf(first);
     const { id } = await reserveOutput(clientOf(first), node, "GPIO20", { ttlMs: null });
     cleanup.add(() => clientOf(first).gpio.release(id, { force: true }));
@@ -351,6 +351,9 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await page.getByRole("link", { name: "Garage Pi" }).first().waitFor();
     await page.goto(`${first.url}/mesh`);
     await page.getByRole("heading", { name: "Mesh settings, seen from Garage Pi" }).waitFor();
+    await page.goto(`${first.url}/nodes/${node}`);
+    await page.getByRole("button", { name: "Open terminal" }).click();
+    await page.getByRole("dialog", { name: "Open a terminal on Garage Pi" }).waitFor();
   });
 
   it("shows a monitor everything, but offers no actions that would be denied", async () => {

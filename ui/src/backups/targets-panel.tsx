@@ -8,6 +8,7 @@ import { parseInput } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
@@ -42,7 +43,14 @@ export function TargetsPanel({ list: { targets }, onChange }: BackupsProperties)
         }
         columns={[
           { label: "Target", cell: ({ place }) => <b>{place}</b> },
-          { label: "Node", cell: ({ nodeName }) => <span class="target-node">{nodeName}</span> },
+          {
+            label: "Node",
+            cell: ({ node, nodeName }) => (
+              <span class="target-node">
+                <NodeName id={node} name={nodeName} />
+              </span>
+            ),
+          },
           { label: "Standby", cell: ({ standbyNames }) => standbyNames.join(", ") || "None" },
           {
             label: "Backups",

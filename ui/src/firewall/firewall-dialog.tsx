@@ -1,3 +1,4 @@
+import { useSession } from "../session/session-context.ts";
 import "./firewall.css";
 import type { Client } from "@pi-controller/client";
 import {
@@ -31,13 +32,15 @@ interface Properties extends DialogCallbacks {
 /** Lets the user choose open ports, preview the rules, and try them. They are kept only if this page can still connect. */
 export function FirewallDialog({ settings: before, nodes, everywhere, onDone, onClose }: Properties) {
   const client = useClient();
+  const names = useSession().names.value;
+  const nameOf = ({ id, name }: NodeFirewall) => names.get(id) ?? name;
   const [portsText, setPortsText] = useState(before?.ports.join(", ") ?? "");
   const [nodePorts, setNodePorts] = useState(before?.nodePorts ?? false);
   const [previews, setPreviews] = useState<readonly NamedPreview[] | null>(null);
   const settings = { ports: portsText.split(/[\s,]+/).filter((port) => port !== ""), nodePorts };
   const show = async () => {
-    const asked = nodes.map(async ({ id, name }) => {
-      return { name, ...(await client.call(previewFirewall, { id, ...settings })) };
+    const asked = nodes.map(async (node) => {
+      return { name: nameOf(node), ...(await client.call(previewFirewall, { id: node.id, ...settings })) };
     });
     setPreviews(await Promise.all(asked));
   };
@@ -63,7 +66,7 @@ export function FirewallDialog({ settings: before, nodes, everywhere, onDone, on
   };
   return (
     <FormDialog
-      title={everywhere ? "Firewall for all nodes" : `Firewall for ${nodes[0]?.name}`}
+      title={everywhere ? "Firewall for all nodes" : `Firewall for ${nodes.map(nameOf).join(", ")}`}
       manual="guides/firewall"
       action={previews === null ? "Preview rules" : "Turn on"}
       busyText={previews === null ? "Loading…" : "Checking that this page still has access…"}

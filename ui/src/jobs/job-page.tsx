@@ -18,7 +18,7 @@ import { FromNow, TimeOfDay } from "../components/time.tsx";
 import { UserName } from "../components/user-name.tsx";
 import { formatBytes } from "../format/quantity.ts";
 import { formatDuration } from "../format/time.ts";
-import { useLoaded } from "../session/session-context.ts";
+import { useDisplayNames, useLoaded } from "../session/session-context.ts";
 import { JobActions } from "./job-actions.tsx";
 import { OutputPanel } from "./output-panel.tsx";
 import { JobBadge, LimitsNotice, UnreachableWarning, useJobChanges } from "./parts.tsx";
@@ -56,7 +56,8 @@ function JobView({ job, onChange, runs }: Properties) {
   const [shownRun, setShownRun] = useState<Run | null>(null);
   // The right to see the command is also the right to see the output.
   const mayReadOutput = job.spec !== null;
-  const unlimited = job.latestRuns.filter(({ enforcesLimits }) => enforcesLimits === false);
+  const named = useDisplayNames();
+  const unlimited = job.latestRuns.map(named).filter(({ enforcesLimits }) => enforcesLimits === false);
   return (
     <>
       <div class="title">
@@ -85,7 +86,7 @@ function JobView({ job, onChange, runs }: Properties) {
         )}
         <Panel title="Runs">
           <RunTable
-            runs={runs}
+            runs={runs.map(named)}
             isScheduled={job.kind === "schedule"}
             onShow={mayReadOutput ? setShownRun : undefined}
           />

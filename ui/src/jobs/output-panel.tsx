@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Problem } from "../components/loaded-content.tsx";
 import { useClient } from "../context.ts";
-import { useSession } from "../session/session-context.ts";
+import { useDisplayNames, useSession } from "../session/session-context.ts";
 
 const MAX_LINES = 2_000;
 /** Within this distance from the end, the view keeps up with new output. */
@@ -21,6 +21,7 @@ interface Properties {
 /** Live output, as text. Node names have their own column, so no output can be mistaken for another node's. */
 export function OutputPanel({ job, onShowLatest, run }: Properties) {
   const { dropped, isDone, lines, problem } = useOutput(job, run);
+  const named = useDisplayNames();
   const view = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {
@@ -33,7 +34,7 @@ export function OutputPanel({ job, onShowLatest, run }: Properties) {
   return (
     <section class="panel" aria-label="Output">
       <div class="panel-title">
-        <h2>{run === null ? "Output" : `Output from ${run.nodeName}`}</h2>
+        <h2>{run === null ? "Output" : `Output from ${named(run).nodeName}`}</h2>
         {run !== null && <Button text="Show latest runs" onClick={onShowLatest} />}
       </div>
       <Problem text={problem} />
@@ -58,7 +59,7 @@ export function OutputPanel({ job, onShowLatest, run }: Properties) {
         {lines.length === 0 && <p class="muted">{isDone ? "No output." : "No output yet."}</p>}
         {lines.map((line, index) => (
           <div key={dropped + index} class={`job-${line.stream}`}>
-            <b>{line.run.nodeName}</b> <span>{line.text}</span>
+            <b>{named(line.run).nodeName}</b> <span>{line.text}</span>
           </div>
         ))}
       </div>

@@ -10,6 +10,7 @@ import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { Panel } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
+import { shownName } from "../format/names.ts";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { useRestart } from "./restarts.tsx";
@@ -61,13 +62,13 @@ export function InterfacesPanel({ node }: { readonly node: NodeView }) {
       />
       {value.restartNeeded && (
         <p class="notice" role="status">
-          Restart {node.name} to apply the change.
+          Restart {shownName(node)} to apply the change.
         </p>
       )}
       {mayChange && value.obstacle !== undefined && <p>{value.obstacle}</p>}
       {chosen !== null && (
         <PasswordDialog
-          title={`${actionOf(chosen)} ${labelOf(chosen)} on ${node.name}?`}
+          title={`${actionOf(chosen)} ${labelOf(chosen)} on ${shownName(node)}?`}
           action={actionOf(chosen)}
           busyText="Working…"
           autoFocus

@@ -11,6 +11,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { useClient, useMay } from "../context.ts";
 import { BootWarning } from "../devices/wiring/boot-warning.tsx";
+import { shownName } from "../format/names.ts";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { BlinkButton } from "./blink-button.tsx";
@@ -59,8 +60,8 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
         <PasswordDialog
           title={
             isWanted
-              ? `Make the system partition of ${node.name} writable?`
-              : `Make the system partition of ${node.name} read-only?`
+              ? `Make the system partition of ${shownName(node)} writable?`
+              : `Make the system partition of ${shownName(node)} read-only?`
           }
           action={isWanted ? "Make writable" : "Make read-only"}
           busyText="Working…"
@@ -84,7 +85,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
       )}
       {open === "restart" && (
         <PasswordDialog
-          title={`Restart ${node.name}?`}
+          title={`Restart ${shownName(node)}?`}
           action="Restart"
           busyText="Working…"
           autoFocus
@@ -97,7 +98,7 @@ export function MachinePanel({ node }: { readonly node: NodeView }) {
             controlled until the node is back, and a pin’s pull resistor can switch a relay on meanwhile.
           </p>
           <PulledOnDevices node={node} />
-          {node.self && <p>This page is served by {node.name}. It reconnects automatically.</p>}
+          {node.self && <p>This page is served by {shownName(node)}. It reconnects automatically.</p>}
         </PasswordDialog>
       )}
     </section>

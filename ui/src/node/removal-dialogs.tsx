@@ -7,6 +7,7 @@ import { Dialog } from "../components/dialog.tsx";
 import { ManualLink } from "../components/help-link.tsx";
 import { departureOf, removeOwnNode } from "../connection/other-peers.ts";
 import { useClient, useIdentity } from "../context.ts";
+import { shownName } from "../format/names.ts";
 import { Field, RadioField, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { PasswordDialog } from "../forms/form.tsx";
@@ -32,10 +33,10 @@ export function RemoveDialog({ node, onClose }: Properties) {
       navigate("nodes");
     });
   return (
-    <Dialog title={`Remove ${node.name}?`} onClose={onClose}>
+    <Dialog title={`Remove ${shownName(node)}?`} onClose={onClose}>
       <p>
-        <b>{node.name}</b> is removed from the mesh, with its name and labels. Its history is kept until it
-        expires.
+        <b>{shownName(node)}</b> is removed from the mesh, with its name and labels. Its history is kept until
+        it expires.
       </p>
       <p>You can register it again at any time.</p>
       <SubmissionError of={submission} what="Could not remove the node" />
@@ -93,7 +94,7 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
   };
   return (
     <PasswordDialog
-      title={`Revoke ${node.name}?`}
+      title={`Revoke ${shownName(node)}?`}
       action="Revoke node"
       busyText="Revoking…"
       danger
@@ -103,7 +104,7 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
     >
       {node.self && (
         <p class="warning" role="alert">
-          <b>This page is served by {node.name}.</b> Your session here ends at once. You can continue on
+          <b>This page is served by {shownName(node)}.</b> Your session here ends at once. You can continue on
           another node.
         </p>
       )}

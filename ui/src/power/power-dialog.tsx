@@ -10,6 +10,7 @@ import {
 import { useState } from "preact/hooks";
 import { ListTable } from "../components/list-table.tsx";
 import { Problem } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { Remarks } from "../components/remarks.tsx";
 import { useClient } from "../context.ts";
 import { Field } from "../forms/fields.tsx";
@@ -85,7 +86,14 @@ function PlanSummary({ plan: { nodes, remarks, skipped } }: { readonly plan: Pow
         keyOf={({ id }) => id}
         empty="All selected nodes are skipped."
         columns={[
-          { label: "Node", cell: (node) => `${nodes.indexOf(node) + 1}. ${node.name}` },
+          {
+            label: "Node",
+            cell: (node) => (
+              <>
+                {nodes.indexOf(node) + 1}. <NodeName id={node.id} name={node.name} />
+              </>
+            ),
+          },
           { label: "Pins", cell: ({ pins }) => pins },
           { label: "Pods", cell: ({ pods }) => pods ?? "unknown" },
           {

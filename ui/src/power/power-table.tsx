@@ -10,7 +10,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
-import { NodeName } from "../components/node-name.tsx";
+import { NodeName, useNodeName } from "../components/node-name.tsx";
 import { useClient, useMay } from "../context.ts";
 import { Checkbox, Field } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
@@ -96,11 +96,12 @@ function PowerBadge({ state }: { readonly state: PowerState }) {
 
 function ProtectDialog({ node, ...callbacks }: DialogCallbacks & { readonly node: NodePower }) {
   const client = useClient();
-  const create = useCreatingSave(`A protection of ${node.name}`);
+  const name = useNodeName(node);
+  const create = useCreatingSave(`A protection of ${name}`);
   const [reason, setReason] = useState("");
   return (
     <FormDialog
-      title={`Protect ${node.name}`}
+      title={`Protect ${name}`}
       action="Protect"
       busyText="Protecting…"
       onSubmit={() =>

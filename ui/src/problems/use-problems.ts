@@ -3,16 +3,19 @@ import type { ProblemView } from "@pi-controller/problems/contract";
 import { useMemo } from "preact/hooks";
 import { usePassiveDeviceStore } from "../devices/live/use-devices.ts";
 import { newestEvent } from "../events/event-feed.ts";
-import { type Loaded, useSession } from "../session/session-context.ts";
+import { type Loaded, useNodes, useSession } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
 import { mayChangeProblems, POLL_MS, troubleOf } from "./changes.ts";
+import { withNodeDisplayNames } from "./node-names.ts";
 
 /** Loads the problems, including dismissed ones, and keeps them current while the tab is visible. */
 export function useProblemList(): Loaded<readonly ProblemView[]> {
-  return usePolled<readonly ProblemView[]>(
+  const nodes = useNodes();
+  const loaded = usePolled<readonly ProblemView[]>(
     async (client, call) => (await client.call(listProblems, { all: true }, call)).items,
     useProblemChanges(),
   );
+  return { ...loaded, value: loaded.value?.map((problem) => withNodeDisplayNames(problem, nodes)) ?? null };
 }
 
 /** Changes at most once for each refresh of the session, so that a burst of events causes one request. */

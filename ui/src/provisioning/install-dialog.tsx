@@ -1,6 +1,7 @@
 import { type Provisioning, provisionNode } from "@pi-controller/provisioning/contract";
 import type { NodeView } from "@pi-controller/schema";
 import { useClient } from "../context.ts";
+import { shownName } from "../format/names.ts";
 import { Field, MultilineField, PasswordField, SelectField, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
 import { CONFIRMED, PasswordDialog } from "../forms/form.tsx";
@@ -45,7 +46,7 @@ export function InstallDialog({ node, onStarted, onClose }: InstallProperties) {
   const action = node.kind === "peer" ? "Upgrade" : "Install";
   return (
     <PasswordDialog
-      title={`${action} Pi-Controller on ${node.name}`}
+      title={`${action} Pi-Controller on ${shownName(node)}`}
       action={action}
       busyText="Starting…"
       disabled={check.verified === null || userName === "" || secret === ""}

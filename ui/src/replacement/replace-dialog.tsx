@@ -1,6 +1,7 @@
 import { planReplacement, type Replacement, replaceNode } from "@pi-controller/nodes/contract";
 import { useState } from "preact/hooks";
 import { useClient } from "../context.ts";
+import { shownName } from "../format/names.ts";
 import { Checkbox, SelectField } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, type DialogCallbacks, FormDialog, PasswordDialog } from "../forms/form.tsx";
 import { useNodes } from "../session/session-context.ts";
@@ -57,7 +58,7 @@ export function ReplaceDialog({ earlier, name, oldNode, onClose, onDone }: Prope
         hint="Add the Pi with the new card to the mesh first."
         value={newNode}
         onChange={setNewNode}
-        choices={[["", "Choose a node"], ...candidates.map((each) => [each.id, each.name] as const)]}
+        choices={[["", "Choose a node"], ...candidates.map((each) => [each.id, shownName(each)] as const)]}
       />
       <Checkbox
         value={stolen}

@@ -4,6 +4,7 @@ import { Button } from "../components/button.tsx";
 import { HelpLink } from "../components/help-link.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { Panel } from "../components/panel.tsx";
+import { shownName } from "../format/names.ts";
 import { CONFIRMED } from "../forms/form.tsx";
 import { query } from "../route/location.ts";
 import { useChanges, useNodes } from "../session/session-context.ts";
@@ -32,12 +33,12 @@ export function ReplacementsPage() {
             ({ id, membership }) => membership.state !== "alive" && !items.some(({ node }) => node === id),
           );
           const earlier = items.find(({ node }) => node === chosen);
-          const name = earlier?.name ?? members.find(({ id }) => id === chosen)?.name;
+          const name = earlier?.name ?? members.filter(({ id }) => id === chosen).map(shownName)[0];
           return (
             <div class="stack">
               {down.length + items.length === 0 && <p class="empty">No node is down or revoked.</p>}
               {down.map((node) => (
-                <Panel key={node.id} title={node.name}>
+                <Panel key={node.id} title={shownName(node)}>
                   <p>It is down. If it will not come back, a new node can take over from it.</p>
                   <div class="actions">
                     <Button text="Replace" onClick={() => setChosen(node.id)} />

@@ -10,7 +10,7 @@ import { Checkbox, Field, SelectField, toggledIn } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { addRow, LabelEditor, labelsOf, repeatedKeys, rowsOf } from "../forms/label-editor.tsx";
 import { useCreatingSave, useRevisedSave } from "../forms/revision.tsx";
-import { useLoaded, useNodes } from "../session/session-context.ts";
+import { useLoaded, useNodes, useSession } from "../session/session-context.ts";
 import { type Copies, copiesOf, withCopies } from "./copy.ts";
 
 interface Properties extends DialogCallbacks {
@@ -135,6 +135,7 @@ function CopyFromNode({ onCopy, template }: CopyProperties) {
     devices: (await client.call(listDevices, {}, call)).items,
     rules: may("list", "rules") ? (await client.call(listRules, {}, call)).items : [],
   }));
+  const displayNames = useSession().names.value;
   const [node, setNode] = useState("");
   const [skipped, setSkipped] = useState<readonly string[]>([]);
   if (value === null) return null;
@@ -154,7 +155,10 @@ function CopyFromNode({ onCopy, template }: CopyProperties) {
       <SelectField
         label="Node"
         hint="Set up and try one Pi first. If that Pi has the labels too, begin the names of its devices and rules with its own name, as in pi-1-led."
-        choices={[["", "Choose a node"], ...nodes]}
+        choices={[
+          ["", "Choose a node"],
+          ...[...nodes].map(([id, name]) => [id, displayNames.get(id) ?? name] as const),
+        ]}
         value={node}
         onChange={setNode}
       />

@@ -10,6 +10,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { NodeName } from "../components/node-name.tsx";
 import { PageHelp } from "../components/page-help.tsx";
 import { Section } from "../components/panel.tsx";
 import { useClient, useMay } from "../context.ts";
@@ -91,7 +92,14 @@ function TemplateSection({ onDone, template }: { readonly template: Template; re
         keyOf={({ node }) => node}
         empty="No node has these labels yet."
         columns={[
-          { label: "Node", cell: (node) => <b>{node.name}</b> },
+          {
+            label: "Node",
+            cell: ({ name, node }) => (
+              <b>
+                <NodeName id={node} name={name} />
+              </b>
+            ),
+          },
           {
             label: "State",
             cell: ({ edited = [], problem, state }) => {

@@ -5,6 +5,7 @@ import { HelpLink } from "../components/help-link.tsx";
 import { lazyPage } from "../components/pages.tsx";
 import { useClient } from "../context.ts";
 import type { NodeProperties } from "../features/define-feature.ts";
+import { shownName } from "../format/names.ts";
 import { Checkbox } from "../forms/fields.tsx";
 import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 
@@ -48,7 +49,7 @@ function OpenDialog({ node, onClose, onOpened }: DialogProperties) {
   const [asRoot, setAsRoot] = useState(false);
   return (
     <PasswordDialog
-      title={`Open a terminal on ${node.name}`}
+      title={`Open a terminal on ${shownName(node)}`}
       action="Open"
       busyText="Opening…"
       autoFocus

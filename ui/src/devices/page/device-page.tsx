@@ -10,7 +10,7 @@ import { HistoryChart } from "../../history/history-chart.tsx";
 import { navigate } from "../../route/location.ts";
 import { Alarms } from "../../rules/alarms.tsx";
 import { DeviceRules } from "../../rules/device-rules.tsx";
-import { useNameOf } from "../../session/session-context.ts";
+import { useDisplayNames, useNameOf } from "../../session/session-context.ts";
 import { DeviceDialog } from "../edit/device-dialog.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { WithDevices } from "../live/with-devices.tsx";
@@ -35,6 +35,7 @@ import "./page.css";
 export function DevicePage({ name }: { readonly name: string }) {
   // Its dialog has to outlast the old name.
   const [renamed, setRenamed] = useState<ListedDevice | null>(null);
+  const named = useDisplayNames();
   return (
     <>
       <BackLink href={DEVICES_PATH} text="All devices" />
@@ -44,7 +45,7 @@ export function DevicePage({ name }: { readonly name: string }) {
           return device === undefined ? (
             <NotFound name={name} />
           ) : (
-            <DeviceDetails device={device} onRename={() => setRenamed(device)} />
+            <DeviceDetails device={named(device)} onRename={() => setRenamed(device)} />
           );
         }}
       </WithDevices>

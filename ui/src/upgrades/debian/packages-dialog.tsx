@@ -3,6 +3,7 @@ import { Button } from "../../components/button.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { ListTable } from "../../components/list-table.tsx";
 import { LoadedContent } from "../../components/loaded-content.tsx";
+import { useNodeName } from "../../components/node-name.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 
 interface Properties {
@@ -12,12 +13,13 @@ interface Properties {
 
 /** The packages behind one node's numbers. */
 export function PackagesDialog({ node, onClose }: Properties) {
+  const name = useNodeName(node);
   const loaded = useLoaded(
     (client, call) => client.call(getDebianUpdates, { node: node.id }, call),
     [node.id],
   );
   return (
-    <Dialog title={`Updates for ${node.name}`} wide onClose={onClose}>
+    <Dialog title={`Updates for ${name}`} wide onClose={onClose}>
       <LoadedContent loaded={loaded}>
         {({ keptBack, pending, restartReasons, unfinished }) => (
           <div class="stack">

@@ -42,7 +42,7 @@ export function describeLocksFlagsAndTerminal(ui: () => OneNodeUi): void {
       await expectFits(page, "locks-take");
       await button("Take").click();
       await button("Release deploy").click();
-      await expect.poll(() => peer.send("GET", "/api/v2/locks/deploy")).toMatchObject({ status: 404 });
+      await expect.poll(() => peer.request("/api/v2/locks/deploy")).toMatchObject({ status: 404 });
     });
 
     it("undoes a change to a flag", async () => {

@@ -5,7 +5,6 @@ import { Banner, ClockNotice, ReloadAdvice, StorageNotice } from "../components/
 import { lazyPage } from "../components/pages.tsx";
 import { Parts } from "../features/parts.tsx";
 import { formatDuration } from "../format/time.ts";
-import { SessionEndBanner } from "../identity/session-end-banner.tsx";
 import { isOutdated } from "../offline/state.ts";
 import { pageWithoutPrefix } from "../route/location.ts";
 import { useOtherPeers, usePeerDisplayName, useSession } from "../session/session-context.ts";
@@ -13,6 +12,10 @@ import { useOtherPeers, usePeerDisplayName, useSession } from "../session/sessio
 const DuplicateBanner = lazyPage(async () => (await import("./duplicate-banner.tsx")).DuplicateBanner, null);
 const MembershipBanner = lazyPage(
   async () => (await import("./membership-banner.tsx")).MembershipBanner,
+  null,
+);
+const SessionEndBanner = lazyPage(
+  async () => (await import("../identity/session-end-banner.tsx")).SessionEndBanner,
   null,
 );
 

@@ -242,6 +242,14 @@ describe("after a boot without the time", () => {
   });
 });
 
+it("resumes with an output that a person has first timed, and then left on", async () => {
+  const home = await started();
+  await home.set("pump", "on", 60);
+  await home.set("pump", "on");
+  await interrupt(home, "power cut");
+  expect(await onAfter(home, 0)).toBe("pump lawn");
+});
+
 it("does not resume a sequence with afterRestart: off", async () => {
   const home = await started("off");
   await interrupt(home, "shutdown");

@@ -106,6 +106,9 @@ export class Effects {
     const limitMs = reason?.source === "command" ? Date.parse(reason.until ?? "") - now() : Infinity;
     if (limitMs < leftMs && !this.#isEndOfOtherRun(device, limitMs))
       this.#byDevice.set(device, { ...effect, until: Deadline.in(clock, limitMs) });
+    // An end that somebody else's timed command has brought goes with their next command.
+    else if (reason?.source === "command" && reason.until === undefined && !this.#isTimed(device))
+      this.#byDevice.set(device, { ...effect, until: undefined });
   }
 
   /**
@@ -137,6 +140,12 @@ export class Effects {
   /** Gives these devices their commands again at once. */
   renew(devices: readonly string[]): void {
     for (const effect of this.list()) if (devices.includes(effect.device)) this.#repeat(effect);
+  }
+
+  #isTimed(device: string): boolean {
+    return this.#actions.some(
+      (action) => action.type === "set" && action.device === device && action.forSeconds !== undefined,
+    );
   }
 
   /** An output shows the end of its latest command, even if an earlier run that shares it keeps it on for longer. */

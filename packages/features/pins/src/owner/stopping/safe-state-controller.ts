@@ -123,7 +123,10 @@ export class SafeStateController {
     const { line, record, pin } = reservation;
     if (line === null) return undefined;
     const channel = this.#channelOf(line, record.mode);
-    const wanted = safeStateOf(record, situation, this.#parts.registry.offPulls.get(line));
+    const { registry } = this.#parts;
+    // Its terms may have changed since it was set up.
+    registry.noteOffPull(reservation);
+    const wanted = safeStateOf(record, situation, registry.offPulls.get(line));
     // Such a pin cannot become an input, so it is held at its off level.
     const state: SafeState =
       channel !== undefined && wanted.kind === "input"

@@ -26,7 +26,8 @@ export async function refuseLateOn(
   const { writes = [] } = (data ?? {}) as Partial<GpioBatch>;
   const offs = writes.filter(({ id }) => writesAreOff.get(id) === true);
   if (offs.length === 0) throw heldUpBy;
-  await (await mesh.client()).call(writePins, { writes: offs });
-  const message = `${heldUpBy.message}\nOnly the writes that switch off were sent.`;
+  const { results } = await (await mesh.client()).call(writePins, { writes: offs });
+  const failures = results.flatMap(({ error }) => error?.detail ?? []);
+  const message = [heldUpBy.message, "Only the writes that switch off were sent.", ...failures].join("\n");
   throw new MeshError(heldUpBy.code, message, heldUpBy.details);
 }

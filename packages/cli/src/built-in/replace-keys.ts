@@ -67,6 +67,7 @@ async function replaceKeys(args: readonly string[], environment: CommandEnvironm
   const named = values.nodes === undefined ? undefined : namedNodes(plan, values.nodes);
   const listed = values["leave-out"] === undefined ? undefined : checkedItems(plan, values["leave-out"]);
   if (values["dry-run"]) return terminal.print(planText);
+  terminal.keepOutputPrivate?.();
   terminal.note(`${planText}\n`);
 
   const nodes = named ?? (await askNodes(plan, terminal));
@@ -77,7 +78,6 @@ async function replaceKeys(args: readonly string[], environment: CommandEnvironm
   const [password, newPassword] = [await askPassword(environment), await askNewPassword(environment)];
   const request = { plan: plan.id, nodes: nodes.map(({ id }) => id), leaveOut, password, newPassword };
   const result = await former.call(startRekeying, request, SLOW);
-  terminal.keepOutputPrivate?.();
   terminal.print(await rekeyResultText(result));
   terminal.note(
     "\nThe keys are replaced. If this is interrupted, log in on the same node and run: pictl security keys finish\n",

@@ -53,7 +53,12 @@ export class ClusterFilterUpdater implements Service {
   constructor(components: ClusterFilterComponents) {
     this.#components = components;
     this.#checks = new Reconciler(components, {
-      pass: () => this.#check(),
+      pass: () =>
+        this.#check().catch((error: unknown) => {
+          // A node outside any cluster has nothing to filter.
+          if (components.cluster() !== null) this.#failure = errorMessage(error);
+          throw error;
+        }),
       failureMessage: "Failed to filter the cluster's ports",
       retry: RETRY,
     });
@@ -115,10 +120,7 @@ export class ClusterFilterUpdater implements Service {
     if (wanted === null && stored !== null) await root.removeClusterFilter();
     if (wanted !== null && isDue) {
       this.#appliedMs = Number.NEGATIVE_INFINITY;
-      await root.filterCluster(wanted).catch((error: unknown) => {
-        this.#failure = errorMessage(error);
-        throw error;
-      });
+      await root.filterCluster(wanted);
       this.#appliedMs = clock.monotonic();
     }
     this.#failure = null;

@@ -7,7 +7,7 @@ import type { StepComponents } from "./run-k3s.ts";
 export const INSTALL_KEEPALIVED = "clusters.install-keepalived";
 
 const ADVICE =
-  "Without the internet, install Debian's package keepalived by hand on each server, and try again. Or create the cluster without a virtual address, and run pictl mesh address remove.";
+  "Without the internet, install Debian's package keepalived by hand on each server, and try again. Or create the cluster without a virtual address, and run pictl mesh address delete.";
 
 /** Lets this server take over the mesh's virtual address. */
 export function installKeepalived({ addressSetup, nodes }: StepComponents): StepAction {

@@ -95,9 +95,8 @@ describe("a node that is not set up", () => {
     });
   });
 
-  it("explains how to set it up even without the UI", async () => {
+  it("says how to build the UI if that is missing", async () => {
     const page = await (await fetch(`${await startSetupApi()}/`)).text();
-    expect(page).toContain("/api/v2/setup");
-    expect(page).toContain("set-up code");
+    expect(page).toContain("npm run build");
   });
 });

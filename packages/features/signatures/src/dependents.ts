@@ -56,7 +56,7 @@ function ownedHoldingOf(
   owned: OwnedObject,
 ): [Holding] | undefined {
   const { kind, stolen = false } = loss.removal;
-  const holding = { ...owned, id: `${owned.kind} ${owned.description}`, unsigned: true } as const;
+  const holding = { ...owned, id: `${owned.kind} ${owned.description}`, isUnsigned: true } as const;
   if (loss.revokes(owned.credentialId))
     return [{ ...holding, stops: stolen, obstacle: "it stays with its user" }];
   if (!loss.takesRights(owner.id, owned)) return undefined;

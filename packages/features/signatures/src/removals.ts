@@ -31,11 +31,11 @@ export class Removals {
     this.#requireKnown(removal);
     const { holdings: all, unlisted } = await holdingsOf(this.#components, removal);
     const holdings = all.filter((holding) => mayTakeOver(call, holding));
-    const items = holdings.map(({ description, kind, obstacle, stops, unsigned }) => ({
+    const items = holdings.map(({ description, kind, obstacle, stops, isUnsigned }) => ({
       kind,
       description,
       stops,
-      ...(unsigned && { unsigned }),
+      ...(isUnsigned && { isUnsigned }),
       obstacle,
     }));
     const offered = offeredIn(holdings);
@@ -134,7 +134,7 @@ function mayTakeOver({ requester }: CallContext, { rights }: Holding): boolean {
 
 /** Objects without a signature run nobody's commands, so they need no review. */
 function offeredIn(holdings: readonly Holding[]): string[] {
-  return holdings.filter(({ obstacle, unsigned }) => obstacle === null && !unsigned).map(({ id }) => id);
+  return holdings.filter(({ obstacle, isUnsigned }) => obstacle === null && !isUnsigned).map(({ id }) => id);
 }
 
 function planIdOf(offered: readonly string[]): string {

@@ -6,7 +6,7 @@ const dependentSchema = z.object({
   kind: z.string(),
   description: z.string(),
   stops: z.boolean().describe("Whether it stops unless it is taken over. Otherwise only new nodes ignore it"),
-  unsigned: z
+  isUnsigned: z
     .literal(true)
     .optional()
     .describe("It needs no signature, so it goes on as before unless it stops"),

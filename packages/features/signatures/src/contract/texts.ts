@@ -69,9 +69,12 @@ export function planSections({ items, unlisted }: RemovalPlan, takesOver: boolea
     { heading: "These stop", lines: left.filter(({ stops }) => stops).map(lineOf) },
     {
       heading: "These stay in effect, but new nodes ignore them until you renew their signatures",
-      lines: left.filter(({ stops, unsigned }) => !stops && !unsigned).map(lineOf),
+      lines: left.filter(({ stops, isUnsigned }) => !stops && !isUnsigned).map(lineOf),
     },
-    { heading: "These go on", lines: left.filter(({ stops, unsigned }) => !stops && unsigned).map(lineOf) },
+    {
+      heading: "These go on",
+      lines: left.filter(({ stops, isUnsigned }) => !stops && isUnsigned).map(lineOf),
+    },
     { heading: "The list may be incomplete", lines: unlisted },
   ].filter(({ lines }) => lines.length > 0);
 }

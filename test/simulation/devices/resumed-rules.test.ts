@@ -242,13 +242,20 @@ describe("after a boot without the time", () => {
   });
 });
 
-it("resumes with an output that a person has first timed, and then left on", async () => {
-  const home = await started();
-  await home.set("pump", "on", 60);
-  await home.set("pump", "on");
-  await interrupt(home, "power cut");
-  expect(await onAfter(home, 0)).toBe("pump lawn");
-});
+it.each([
+  ["pump", undefined],
+  ["lawn", undefined],
+  ["lawn", 900],
+])(
+  "resumes with the %s after a person has timed it briefly, and then for longer (%s)",
+  async (device, seconds) => {
+    const home = await started();
+    await home.set(device, "on", 60);
+    await home.set(device, "on", seconds);
+    await interrupt(home, "power cut");
+    expect(await onAfter(home, 0)).toBe("pump lawn");
+  },
+);
 
 it("does not resume a sequence with afterRestart: off", async () => {
   const home = await started("off");

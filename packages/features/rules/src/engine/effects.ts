@@ -50,6 +50,8 @@ export class Effects {
   readonly #components: Components;
   readonly #actions: readonly Action[];
   readonly #byDevice = new Map<string, Effect>();
+  /** The ends that the run has given. A limit or somebody else's command can bring that of an effect forward. */
+  readonly #ownEnds = new Map<string, Deadline | undefined>();
   readonly #seenOn = new Set<string>();
   readonly #delayed: SingleTimer[] = [];
 
@@ -71,7 +73,7 @@ export class Effects {
     for (const timer of this.#delayed.splice(0)) timer.cancel();
     this.#seenOn.clear();
     this.#byDevice.clear();
-    for (const effect of effects) this.#byDevice.set(effect.device, effect);
+    for (const effect of effects) this.#add(effect);
   }
 
   /** @param command undefined if the device has refused it */
@@ -83,7 +85,7 @@ export class Effects {
     const [until, fadesUntil] = [forSeconds, overSeconds].map((seconds) =>
       seconds === undefined ? undefined : Deadline.in(this.#components.clock, seconds * 1_000),
     );
-    this.#byDevice.set(device, { device, value, until, fadesUntil });
+    this.#add({ device, value, until, fadesUntil });
   }
 
   /**
@@ -103,12 +105,14 @@ export class Effects {
       return;
     }
     this.#seenOn.add(device);
-    const limitMs = reason?.source === "command" ? Date.parse(reason.until ?? "") - now() : Infinity;
-    if (limitMs < leftMs && !this.#isEndOfOtherRun(device, limitMs))
+    if (reason?.source !== "command") return;
+    const limitMs = reason.until === undefined ? Infinity : Date.parse(reason.until) - now();
+    const ownEnd = this.#ownEnds.get(device);
+    const isCutShort = limitMs < ((ownEnd ?? offTime)?.leftMs(clock) ?? Infinity) - SLACK_MS;
+    const hasMoved = Math.abs(limitMs - SLACK_MS - leftMs) > SLACK_MS;
+    if (!isCutShort) this.#byDevice.set(device, { ...effect, until: ownEnd });
+    else if (hasMoved && !this.#isEndOfOtherRun(device, limitMs))
       this.#byDevice.set(device, { ...effect, until: Deadline.in(clock, limitMs) });
-    // An end that somebody else's timed command has brought goes with their next command.
-    else if (reason?.source === "command" && reason.until === undefined && !this.#isTimed(device))
-      this.#byDevice.set(device, { ...effect, until: undefined });
   }
 
   /**
@@ -142,10 +146,9 @@ export class Effects {
     for (const effect of this.list()) if (devices.includes(effect.device)) this.#repeat(effect);
   }
 
-  #isTimed(device: string): boolean {
-    return this.#actions.some(
-      (action) => action.type === "set" && action.device === device && action.forSeconds !== undefined,
-    );
+  #add(effect: Effect): void {
+    this.#byDevice.set(effect.device, effect);
+    this.#ownEnds.set(effect.device, effect.until);
   }
 
   /** An output shows the end of its latest command, even if an earlier run that shares it keeps it on for longer. */

@@ -153,8 +153,7 @@ async function confirmedInput({
     id: (kind, text, node) => mesh.names.id(kind, text, node),
     async reservation(text, value) {
       const found = await reservations.find(text, value);
-      if (value !== undefined && writesAreOff.get(found.id) !== false)
-        writesAreOff.set(found.id, isOffValue(found, value));
+      if (value !== undefined) writesAreOff.set(found.id, isOffValue(found, value));
       return found;
     },
     timeZone: mesh.timeZone,

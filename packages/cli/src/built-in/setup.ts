@@ -37,6 +37,7 @@ export const setupCommand: CustomCommand = {
 
 async function setUp(args: readonly string[], environment: CommandEnvironment): Promise<void> {
   const { env, terminal, withMesh } = environment;
+  terminal.keepOutputPrivate?.();
   const {
     values,
     words: [name = "Home"],
@@ -74,7 +75,6 @@ async function setUp(args: readonly string[], environment: CommandEnvironment): 
   const { confirmPrintedKit, createPendingKit } = await import("@pi-controller/backups/cli");
   await withMesh(context, async (mesh) => {
     const text = await createPendingKit(mesh, { password });
-    terminal.keepOutputPrivate?.();
     terminal.print(text);
     await confirmPrintedKit(mesh, { password, text }, environment);
   });

@@ -48,6 +48,7 @@ export class ClusterFilterUpdater implements Service {
   #unsubscribe: Unsubscribe | undefined;
   #appliedMs = Number.NEGATIVE_INFINITY;
   #gateways: { readonly addresses: readonly string[]; readonly readMs: number } | undefined;
+  #hasFilter = false;
   #failure: string | null | undefined;
 
   constructor(components: ClusterFilterComponents) {
@@ -55,8 +56,8 @@ export class ClusterFilterUpdater implements Service {
     this.#checks = new Reconciler(components, {
       pass: () =>
         this.#check().catch((error: unknown) => {
-          // A node outside any cluster has nothing to filter.
-          if (components.cluster() !== null) this.#failure = errorMessage(error);
+          // Outside a cluster, a failed look is harmless unless it concerns a leftover filter.
+          if (components.cluster() !== null || this.#hasFilter) this.#failure = errorMessage(error);
           throw error;
         }),
       failureMessage: "Failed to filter the cluster's ports",
@@ -84,6 +85,7 @@ export class ClusterFilterUpdater implements Service {
   async #check(): Promise<void> {
     const { cluster, offers, root } = this.#components;
     const stored = await root.clusterFilter();
+    this.#hasFilter = stored !== null;
     const { kept } = await root.firewall();
     const place = cluster();
     if (place === null) {

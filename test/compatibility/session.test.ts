@@ -1,7 +1,7 @@
 // Features: all
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Cleanup } from "../support/peer-process.ts";
-import { uncorrected } from "./corrected.ts";
+import { uncorrected, withSafeHeater } from "./corrected.ts";
 import { recording } from "./releases.ts";
 import { Player } from "./session.ts";
 import { serveK3s, startPeers } from "./start-peers.ts";
@@ -15,8 +15,9 @@ describe("a program written for the API of the latest release", () => {
   });
   afterAll(() => cleanup.run());
 
+  const parts = withSafeHeater(recording("session.json"));
   // Each part continues the previous one.
-  it.each(recording("session.json"))("gets the recorded responses: $about", async ({ about, steps }) => {
+  it.each(parts)("gets the recorded responses: $about", async ({ about, steps }) => {
     const found = await player.differences(steps);
     expect(uncorrected(found.map((line) => `${about}: ${line}`))).toEqual([]);
   });

@@ -25,7 +25,7 @@ import { signText } from "../../../packages/features/rules/src/signing.ts";
 import { rulesOn } from "../outputs/home-features.ts";
 import { House } from "./house.ts";
 
-const [FROST, STEADY, SAW, VALVE, PUMP, SAUNA, FAN, LAMP, SIREN] = [5, 6, 17, 18, 20, 21, 22, 23, 24];
+const [FROST, STEADY, SAW, VALVE, PUMP, SAUNA, FAN, LAMP, SIREN] = [12, 16, 17, 18, 20, 21, 22, 23, 24];
 /** The outputs that are on both in the image and afterwards. */
 const AGREED = [FROST, STEADY];
 
@@ -125,7 +125,7 @@ describe("a node that starts from an old copy while another node is on", () => {
     expect((await house.state("fan")).reason?.source).toBe("old-card");
     expect((await house.state("pump")).reason?.text).toBe("its node started from a copy of its card");
     const { items } = await house.call(listReservations, { namespace: "default" });
-    expect(items.map(({ resource }) => resource).sort()).toEqual([`GPIO${VALVE}`, `GPIO${STEADY}`]);
+    expect(items.map(({ resource }) => resource).sort()).toEqual([`GPIO${STEADY}`, `GPIO${VALVE}`]);
     expect(await notices(house)).toEqual([house.pi.id]);
   });
 

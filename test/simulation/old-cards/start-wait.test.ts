@@ -3,7 +3,7 @@ import { createDevice, getDevice, setDevice } from "@pi-controller/devices/contr
 import { expect, it } from "vitest";
 import { House } from "./house.ts";
 
-const FROST = 5;
+const FROST = 12;
 
 it("a mesh of one node runs its rules without a wait", async () => {
   const house = await House.start(1);
@@ -15,11 +15,11 @@ it("a mesh of one node runs its rules without a wait", async () => {
 it("a node that is alone runs its rules as soon as it has restored its pins", async () => {
   const house = await House.start();
   await house.addThermostat("frost", FROST);
-  await house.reserve(6);
+  await house.reserve(16);
   await house.reboot({ alone: true, runMs: 14_000 });
   expect(house.high).toEqual([]);
   await house.run(2_000);
-  expect(house.high).toEqual([FROST, 6]);
+  expect(house.high).toEqual([FROST, 16]);
 });
 
 it("a node without wired outputs does not wait for the others", async () => {

@@ -70,6 +70,17 @@ describe("a reserved pin", () => {
   });
 });
 
+it("the plan of a user's removal says that their schedule stops only after a theft", async () => {
+  const { id, password, userName } = await addUser(home, "sven", ["admin"]);
+  const job = { name: "tick", command: ["true"], schedule: { cron: "@yearly" } };
+  await sendWith(home, await logIn(home, { password, userName }))("POST", "jobs", job);
+  const stops = async (stolen: boolean) => {
+    const { items } = await clientOf(home).call(planRemoval, { kind: "user", id, stolen });
+    return items.find(({ kind }) => kind === "job")?.stops;
+  };
+  expect([await stops(false), await stops(true)]).toEqual([false, true]);
+});
+
 describe("on a node that was off during the removal", () => {
   async function userWithSensors(name: string) {
     const user = await userWithPin(name);

@@ -94,7 +94,7 @@ it("applies each kind's policy on an old and a new node when the author is remov
   const { author, home } = scene;
   await asAdmin(home)("POST", `users/${author.id}/remove`, { password: home.access.password, stolen: true });
   newest = await joinNode("after-removal");
-  await expectLapsed(office, "user-removed", ({ whenLapsed }) => whenLapsed);
+  await expectLapsed(office, "user-removed", ({ whenLapsed, whenStolen }) => whenStolen ?? whenLapsed);
 });
 
 it("still finds the removed author's records by name", async () => {

@@ -71,6 +71,8 @@ export interface SignedKind {
   readonly whenLapsed: Effect | "history";
   /** If it differs from `whenLapsed`. */
   readonly whenNodeRevoked?: Effect;
+  /** Likewise, once its author has been removed as stolen. */
+  readonly whenStolen?: Effect;
   /** The descriptions to which the effects apply; by default all. */
   readonly about?: RegExp;
   /** The part of a backup that brings it back, or why none does. */
@@ -169,6 +171,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     },
     whenLapsed: persists,
     whenNodeRevoked: ends,
+    whenStolen: ends,
     about: /^Scheduled job/,
     backup: { part: "jobs" },
   },

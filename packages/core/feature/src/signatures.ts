@@ -48,6 +48,8 @@ export interface SignedRecord extends Signed {
   readonly isObsolete?: boolean;
   /** The authors whose removal stops it. By default, it stays in effect on the nodes that have accepted it. */
   readonly stopsWith?: readonly Author[];
+  /** Whether it also stops if its user is disabled or deleted as stolen. */
+  readonly stopsWithTheft?: boolean;
   /** True if it lapses with the node that it was signed on, even if an API token signed it. */
   readonly isBoundToNode?: boolean;
   /** The role that it acts with, as far as its signer has those rights. */

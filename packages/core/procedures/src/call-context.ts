@@ -98,6 +98,8 @@ export interface UserEvidence {
 export interface RecalledIntent {
   /** With the user's current rights, which an API token's scope does not limit. Undefined if disabled or deleted. */
   readonly signer: Requester | undefined;
+  /** Whether the user has been disabled or deleted as stolen. */
+  readonly isUserStolen?: boolean;
   /** Whether `signer` has every right of a role. */
   readonly holdsRole: (role: string) => boolean;
   /** Known even if the user has been disabled or deleted. */

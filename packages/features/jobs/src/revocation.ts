@@ -26,15 +26,16 @@ export function demandNotRevoked(context: Context, job: AcceptedJob): void {
 
 /** Why a job cannot run until a user signs it again; undefined if it can. */
 export function suspensionOf({ evidence }: Context, job: AcceptedJob): string | undefined {
-  const { credential, isNodeTrusted, signer } = evidence.recallIntent(job.signed.signature);
+  const { credential, isNodeTrusted, isUserStolen, signer } = evidence.recallIntent(job.signed.signature);
   if (!isNodeTrusted) return REVOKED;
   if (!isStanding(job)) return undefined;
   const authors = authorsNeededBy(job);
-  if (signer === undefined && authors.includes("user")) return signerRemoved(job.submittedBy);
+  if (isUserStolen === true || (signer === undefined && authors.includes("user")))
+    return signerRemoved(job.submittedBy);
   return authors.includes("api-token") && credential === "revoked" ? ROLE_LAPSED : undefined;
 }
 
-/** Those whose removal suspends a schedule or service. */
+/** Those whose removal suspends a schedule or service. A user's removal as stolen always does. */
 export function authorsNeededBy({ spec }: AcceptedJob): Author[] {
   if (spec.role !== undefined) return ["node", "user", "api-token"];
   return usesHardware(spec) ? ["node", "user"] : ["node"];

@@ -100,6 +100,7 @@ export class SignedJobs {
         job.state !== "active" ||
         (suspensionOf(this.#components, job) === undefined && !hasLostRole(this.#components, job)),
       stopsWith: job.state === "deleted" ? [] : authorsNeededBy(job),
+      stopsWithTheft: job.state !== "deleted",
       isBoundToNode: job.state !== "deleted",
       role: job.state === "deleted" ? undefined : job.spec.role,
       wasVerified: true,

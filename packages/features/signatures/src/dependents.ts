@@ -83,6 +83,7 @@ function holdingOf(
   if (isObsolete || holders?.every((node) => node === id)) return undefined;
   const lost = loss.authorsOf(record);
   if (lost.length === 0) return undefined;
+  const isStopped = kind === "user" && stolen === true && record.stopsWithTheft === true;
   return [
     {
       id: signedRecordId(source, record),
@@ -90,7 +91,7 @@ function holdingOf(
       description,
       rights,
       role,
-      stops: !isInEffect || (!isRetired && lost.some((author) => stopsWith.includes(author))),
+      stops: !isInEffect || isStopped || (!isRetired && lost.some((author) => stopsWith.includes(author))),
       obstacle: obstacleOf(record, loss),
       takeOver: (call) => record.renew(call),
     },

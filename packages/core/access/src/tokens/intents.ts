@@ -163,6 +163,7 @@ export class Intents {
     const signer = this.recallUser(sub, cred);
     return {
       signer,
+      isUserStolen: view.formerUsers?.get(sub) === "stolen",
       holdsRole: (role) => signer !== undefined && holdsRole(signer.rules, role, view),
       userId: sub,
       isNodeTrusted: trustsNode(view, node, { offline: true }),

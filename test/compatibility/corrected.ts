@@ -1,6 +1,5 @@
 import type { RecordedCommand } from "./pictl.ts";
 import type { RecordedCall } from "./sdk.ts";
-import type { Part } from "./session.ts";
 import type { SentRequest } from "./watched-peer.ts";
 
 /** Intentional differences from the latest release, each with what was wrong or why nobody notices. */
@@ -45,8 +44,8 @@ export function uncorrected(found: readonly string[]): readonly string[] {
 }
 
 /** The session's heater was on GPIO6, whose pull switches it on while its Pi is shut down. A thermostat now refuses such a pin. */
-export function withSafeHeater(session: readonly Part[]): readonly Part[] {
-  return JSON.parse(JSON.stringify(session).replaceAll(/"gpio":6\b/g, '"gpio":16')) as Part[];
+export function withSafeHeater<Session>(session: Session): Session {
+  return JSON.parse(JSON.stringify(session).replaceAll(/"gpio":6\b/g, '"gpio":16')) as Session;
 }
 
 /** A restore signs the rules and jobs that it brings back with a token of its own, which is listed only from then on. */

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { connect, type Socket } from "node:net";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
-import type { Client } from "ssh2";
+import type { Client, ServerHostKeyAlgorithm } from "ssh2";
 import { Authentication, type Credentials } from "./authentication.ts";
 import { quoteRemote } from "./remote-text.ts";
 
@@ -14,6 +14,7 @@ export interface SshServer {
 interface ConnectOptions extends SshServer, Credentials {
   /** Decides from the host key's fingerprint whether to continue. No secret is sent before this. */
   readonly acceptsHostKey: (fingerprint: string) => boolean;
+  readonly hostKeyAlgorithms?: ServerHostKeyAlgorithm[];
   readonly timeoutMs?: number;
 }
 
@@ -38,6 +39,12 @@ interface ProtocolInternals {
 
 const CONNECT_TIMEOUT_MS = 20_000;
 const KEEPALIVE_MS = 10_000;
+/** By type of key, the preferred one first. */
+const HOST_KEY_ALGORITHMS: readonly ServerHostKeyAlgorithm[][] = [
+  ["ssh-ed25519"],
+  ["ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521"],
+  ["rsa-sha2-512", "rsa-sha2-256", "ssh-rsa"],
+];
 
 /**
  * Asks a machine for its host key without logging in, so that a user can confirm it.
@@ -58,8 +65,34 @@ export async function fetchHostKey(server: SshServer, timeoutMs = CONNECT_TIMEOU
   return found;
 }
 
+/**
+ * Logs in if any of the server's host keys has the fingerprint. A fingerprint does not tell its key's type, and a server
+ * shows one key per connection, so each further attempt leaves out one more type.
+ *
+ * @throws MeshError FAILED_PRECONDITION if none has; otherwise as `logIn`
+ */
+export async function logInTo(server: SshServer & Credentials, fingerprint: string): Promise<Session> {
+  const found = new Set<string>();
+  const acceptsHostKey = (offered: string): boolean => {
+    found.add(offered);
+    return offered === fingerprint;
+  };
+  for (const index of HOST_KEY_ALGORITHMS.keys()) {
+    const hostKeyAlgorithms = HOST_KEY_ALGORITHMS.slice(index).flat();
+    try {
+      return await logIn({ ...server, acceptsHostKey, hostKeyAlgorithms });
+    } catch (error) {
+      if (found.size === 0 || found.has(fingerprint)) throw error;
+    }
+  }
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `${server.address} has the host key ${[...found].join(" and ")}, not ${fingerprint}: it is another machine, was reinstalled, or the connection is being intercepted`,
+  );
+}
+
 /** @throws MeshError UNAVAILABLE, or PERMISSION_DENIED when the server refuses the login */
-export async function logIn(options: ConnectOptions): Promise<Session> {
+async function logIn(options: ConnectOptions): Promise<Session> {
   const { acceptsHostKey, address, port, timeoutMs = CONNECT_TIMEOUT_MS, userName } = options;
   // Loaded lazily, because it uses 18 MB of memory and most peers never need it.
   const { default: ssh } = await import("ssh2");
@@ -88,6 +121,7 @@ export async function logIn(options: ConnectOptions): Promise<Session> {
       username: userName,
       readyTimeout: timeoutMs,
       keepaliveInterval: KEEPALIVE_MS,
+      algorithms: { serverHostKey: options.hostKeyAlgorithms ?? HOST_KEY_ALGORITHMS.flat() },
       hostVerifier: (key: Buffer) => acceptsHostKey(fingerprintOf(key)),
       authHandler: (remaining) => authentication.next(remaining),
     });

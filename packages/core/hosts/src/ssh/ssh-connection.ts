@@ -4,7 +4,7 @@ import type { ClientChannel, SFTPWrapper } from "ssh2";
 import { collectOutput } from "../local/run-program.ts";
 import type { ProgramResult } from "../root-access.ts";
 import { commandLine, frame } from "./command-line.ts";
-import { logIn, type Session, type SshServer } from "./connect.ts";
+import { logInTo, type Session, type SshServer } from "./connect.ts";
 import { decodePrivateKey } from "./keys/private-key.ts";
 import { accountProblem, quoteRemote } from "./remote-text.ts";
 
@@ -59,21 +59,8 @@ export class SshConnection {
     const privateKey = login.privateKey
       ? await decodePrivateKey(login.privateKey, login.passphrase)
       : undefined;
-    let found = fingerprint;
-    const acceptsHostKey = (offered: string): boolean => {
-      found = offered;
-      return found === fingerprint;
-    };
-    try {
-      const session = await logIn({ ...target, password, privateKey, acceptsHostKey });
-      return new SshConnection(session, `${target.userName}@${target.address}`, password ?? "");
-    } catch (error) {
-      if (found === fingerprint) throw error;
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `${target.address} has the host key ${found}, not ${fingerprint}: it is another machine, was reinstalled, or the connection is being intercepted`,
-      );
-    }
+    const session = await logInTo({ ...target, password, privateKey }, fingerprint);
+    return new SshConnection(session, `${target.userName}@${target.address}`, password ?? "");
   }
 
   get isOpen(): boolean {

@@ -16,7 +16,7 @@ import type { Client } from "./client.ts";
 import { type AskUser, apply, applyIfAgreed, bindingOf, questionOf, requireInput } from "./confirmation.ts";
 import type { GatewayMesh } from "./mesh.ts";
 import { type OwnPlans, propose } from "./plans.ts";
-import { definitionOf, isOffered, type Tool } from "./tool.ts";
+import { definitionOf, givenArguments, isOffered, type Tool } from "./tool.ts";
 import { tools } from "./tools/index.ts";
 
 /** @param ended aborts when the client no longer waits for the request */
@@ -56,14 +56,14 @@ export function createServer(version: string, exchange: Exchange): McpServer {
   return mcp;
 }
 
-const callSchema = z.object({ name: z.string(), arguments: z.unknown() });
+const callSchema = z.object({ name: z.string(), arguments: z.record(z.string(), z.unknown()).optional() });
 
 /** Whether a tool call switches an output off. @param params unchecked */
 export function isOffCall(params: unknown, plans: OwnPlans): boolean {
   const call = callSchema.safeParse(params).data;
   const tool = tools.find(({ name }) => name === call?.name);
   if (tool === undefined || "read" in tool || tool.turnsOff === undefined) return false;
-  const input = tool.input.safeParse(call?.arguments).data;
+  const input = tool.input.safeParse(givenArguments(call?.arguments)).data;
   return input !== undefined && tool.turnsOff(input, plans);
 }
 
@@ -102,7 +102,7 @@ async function run(
 ): Promise<ToolResult> {
   const source = call.arguments?.["script"] ?? call.arguments?.["yaml"];
   const answer = (result: object) => answerOf(result, mesh.omitted, typeof source === "string" ? source : "");
-  const input = parseInput(tool.input, call.arguments ?? {}, "arguments");
+  const input = parseInput(tool.input, givenArguments(call.arguments), "arguments");
   if ("read" in tool) return answer(await tool.read(input, mesh, plans));
 
   const pendingPlanId = request.requestState();

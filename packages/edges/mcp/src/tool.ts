@@ -40,6 +40,11 @@ export function isOffered({ needs }: Pick<Tool, "needs">, mesh: Mesh): boolean {
   return needs.some((procedure) => mesh.allows(procedure));
 }
 
+/** Some clients send `null` for each argument that the model left out. No tool gives `null` a meaning. */
+export function givenArguments(sent: Readonly<Record<string, unknown>> = {}): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(sent).filter(([, value]) => value !== null));
+}
+
 /** Describes a tool for `tools/list`. */
 export function definitionOf(described: Tool, mesh: Mesh): ToolDefinition {
   const { $schema: _dialect, ...schema } = z.toJSONSchema(described.inputFor?.(mesh) ?? described.input, {

@@ -30,6 +30,12 @@ async function start() {
 }
 
 describe("set_pin", () => {
+  it("takes null for an argument that is left out", async () => {
+    const { call, level } = await start();
+    await call("set_pin", { node: null, pin: "pump", value: "high", seconds: null });
+    expect(level(22)).toBe("high");
+  });
+
   it("holds a pin for a lease that each call restarts, and then releases it", async () => {
     const { call, level, pins, reservations } = await start();
     await call("set_pin", { pin: "pump", value: "low", seconds: 10 });

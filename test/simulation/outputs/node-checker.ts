@@ -12,7 +12,8 @@ import { copyOf, type Either, initialState, type NodeState } from "./model/state
 const TOLERANCE_MS = 5;
 /** Absorbs the rounding of sums of times. */
 const EPSILON_MS = 0.001;
-const MAX_STATES = 2_000;
+/** Only bounds time and memory. A restart leaves a few open questions for each rule, and their answers multiply. */
+const MAX_STATES = 5_000;
 const ALREADY_FOLLOWED = new Error("Other answers have led to the same state");
 
 /** Changes a state, and returns what the pins contradict in it, if anything. */
@@ -75,18 +76,16 @@ function passTime(toMs: number): Step {
 
 /** The orders in which the happenings of one moment may count. */
 function coursesOf(atMs: number, happenings: readonly (NodeEvent | Effect)[]): Course[] {
-  // Two timers that end together are still two causes, and a pin may follow both.
+  // Two timers that end together are still two causes, and a pin may follow both. Rounding can even put them in two moments.
   const pins = happenings.filter((each) => each.type === "pin");
   const hasChangedTwice = new Set(pins.map(({ name }) => name)).size < pins.length;
   const effects = happenings.filter(isEffect);
   const catchUp = unchecked((state, either) => advance(state, state.nowMs, either));
   const courseWith = (early: readonly Effect[]): Course => [
-    unchecked((state, either) => advance(state, atMs + EPSILON_MS, either, hasChangedTwice)),
+    unchecked((state, either) => advance(state, atMs + EPSILON_MS, either, pins.length > 0)),
     ...happenings.flatMap((event): Step[] => {
       if (isEffect(event))
-        return early.includes(event)
-          ? [(state, either) => followEffect(state, event, hasChangedTwice, either)]
-          : [];
+        return early.includes(event) ? [(state, either) => followEffect(state, event, either)] : [];
       const happen = changesBy(event).map(unchecked);
       return hasChangedTwice ? happen : [...happen, catchUp];
     }),
@@ -95,9 +94,7 @@ function coursesOf(atMs: number, happenings: readonly (NodeEvent | Effect)[]): C
       if (ofGuard !== undefined) return ofOutputs(ofGuard);
       endGuarding(state);
       for (const change of effects) {
-        const breach = early.includes(change)
-          ? undefined
-          : followEffect(state, change, hasChangedTwice, either);
+        const breach = early.includes(change) ? undefined : followEffect(state, change, either);
         if (breach !== undefined) return breach;
       }
       return undefined;
@@ -143,16 +140,8 @@ function distinct(states: NodeState[]): NodeState[] {
   return states.length < 2 ? states : [...new Map(states.map((state) => [keyOf(state), state])).values()];
 }
 
-function followEffect(
-  state: NodeState,
-  change: Effect,
-  mayPause: boolean,
-  either: Either,
-): Breach | undefined {
-  const problem =
-    change.type === "pin"
-      ? changePin(state, { ...change, mayPause }, either)
-      : explain(state, change, either);
+function followEffect(state: NodeState, change: Effect, either: Either): Breach | undefined {
+  const problem = change.type === "pin" ? changePin(state, change, either) : explain(state, change, either);
   return breachBy(state, change) ?? ofOutputs(problem);
 }
 
@@ -232,18 +221,14 @@ function explain(state: NodeState, change: Exclude<Effect, PinChange>, either: E
   return follow(state);
 }
 
-function changePin(
-  state: NodeState,
-  { isOn, mayPause, name }: PinChange & { readonly mayPause: boolean },
-  either: Either,
-): string | undefined {
+function changePin(state: NodeState, { isOn, name }: PinChange, either: Either): string | undefined {
   const output = state.outputs.get(name);
   if (output === undefined) return isOn ? `${name} went on, but does not exist` : undefined;
   if (output.isOn === isOn || (!isOn && noteGuardedOff(state, output))) return undefined;
   const atMs = state.nowMs;
   // In small steps, because another timer may end what this one allows.
   for (let earlyMs = 1; earlyMs <= TOLERANCE_MS && verdictOf(state, output).isOn === !isOn; earlyMs++)
-    advance(state, atMs + earlyMs, either, mayPause);
+    advance(state, atMs + earlyMs, either, true);
   const verdict = verdictOf(state, output);
   state.nowMs = atMs;
   if (verdict.isOn === !isOn) {

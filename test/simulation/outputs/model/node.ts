@@ -46,8 +46,9 @@ interface Deadline {
  * @param mayPause whether it may return between two things that are due; only for a step of a few milliseconds
  */
 export function advance(state: NodeState, toMs: number, either: Either, mayPause = false): void {
-  while (state.phase !== "down") {
+  for (let isFirst = true; state.phase !== "down"; isFirst = false) {
     const due = deadlinesOf(state, either).filter(({ atMs }) => atMs <= toMs);
+    if (mayPause && !isFirst && due.length > 0 && either()) break;
     const nextMs = Math.min(...due.map(({ atMs }) => atMs));
     const tied = due.filter(({ atMs }) => atMs < nextMs + 1);
     const next =
@@ -58,7 +59,6 @@ export function advance(state: NodeState, toMs: number, either: Either, mayPause
     next.happen();
     enforceProtections(state);
     noteEffects(state);
-    if (mayPause && either()) break;
   }
   state.nowMs = Math.max(state.nowMs, toMs);
 }

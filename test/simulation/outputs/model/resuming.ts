@@ -3,7 +3,15 @@ import { ALARM_GAP_MS, dependsOnPast, hasDuration, heldParts, isAwaiting } from 
 import { FIRST_REPORT_MS, loseFeed } from "./feeds.ts";
 import { offTimesOf } from "./sequences.ts";
 import { demand } from "./standing.ts";
-import type { Either, Judgement, NodeState, Rule, RuleRun, RunningRule } from "./state.ts";
+import {
+  askOnce,
+  type Either,
+  type Judgement,
+  type NodeState,
+  type Rule,
+  type RuleRun,
+  type RunningRule,
+} from "./state.ts";
 
 /** For each device that a rule sets or blocks on this node, whether it is as the previous process left it. */
 export function keptDevicesOf(
@@ -53,10 +61,10 @@ export function recallRun(
   }
   // Durations count on through a planned restart, unless a safety stop or a full card has lost the snapshots.
   const isPlanned = old.outage?.how === "restart" && old.outage.bootId === state.bootId;
+  const countsOn = (): boolean => isPlanned && askOnce(state, "do durations count on", either);
   const firesAtMs = old.firesAtMs ?? old.resumed?.firesAtMs;
-  if (isPlanned && firesAtMs !== undefined && either())
-    run.resumed = { value: run.resumed?.value, firesAtMs };
-  if (isPlanned && hasDuration(rule.spec) && either()) {
+  if (firesAtMs !== undefined && countsOn()) run.resumed = { value: run.resumed?.value, firesAtMs };
+  if (hasDuration(rule.spec) && countsOn()) {
     const held = rule.isBlocking ? heldParts(rule.spec.while ?? {}, true) : [];
     return resumedParts(state, rule, old).map((part, index) => ({ ...part, ...held[index] }));
   }

@@ -18,6 +18,7 @@ import {
 } from "./sequences.ts";
 import { followWhile, isOwedDelay, keepOffWhileSuspended, withdraw } from "./standing.ts";
 import {
+  askOnce,
   type Either,
   type Feed,
   type Input,
@@ -75,10 +76,11 @@ export function reviewRules(state: NodeState, either: Either): void {
     noteSpared(state, rule);
     if (status !== "running") rule.memory = undefined;
     if (keepOffWhileSuspended(state, rule)) continue;
+    const overridden = overriddenFallbacksOf(state, rule);
     if (rule.before !== undefined) dropUnrepeated(state, rule);
     for (const output of outputsOf(state, rule.spec)) {
       if (output.kept === undefined || rule.before === undefined) takeControl(state, rule, output);
-      else if (rule.before.status === status) continue;
+      else if (rule.before.status === status || (overridden.includes(output) && either())) continue;
       else if (rule.spec.thermostat === undefined) takeControl(state, rule, output);
       else if (rule.before.run !== undefined && rule.before.run.input !== "lost")
         endCommands(output, ({ isOn }) => isOn);
@@ -87,6 +89,13 @@ export function reviewRules(state: NodeState, either: Either): void {
     either.merge();
   }
   for (const rule of state.rules.values()) rule.isJustSaved = false;
+  state.answers = undefined;
+}
+
+/** A rule that had lost its input, and now cannot use it, may take that as the same gap. @returns the outputs that were set since */
+function overriddenFallbacksOf(state: NodeState, { before, spec, status }: Rule): Output[] {
+  if (status !== "trigger-unit" || before?.run?.input !== "lost") return [];
+  return outputsOf(state, spec).filter(({ fallbacks }) => fallbacks.every(({ rule }) => rule !== spec.name));
 }
 
 /** Ends what a rule had asked of the previous process's outputs, and does not ask again. */
@@ -176,7 +185,8 @@ function start(state: NodeState, rule: Rule, either: Either): void {
   if ((run.lostAtMs ?? Infinity) <= state.nowMs) loseInput(state, running, either);
   if (run.isDeferred) rejudge(state, running, either);
   // A trigger's input that was deleted before may still get its time to report.
-  if (name !== undefined && input === undefined && (rule.spec.thermostat !== undefined || either()))
+  if (name === undefined || input !== undefined) return;
+  if (rule.spec.thermostat !== undefined || askOnce(state, `is ${name} lost`, either))
     loseInput(state, running, either);
 }
 

@@ -417,6 +417,8 @@ export interface NodeState {
   alarm: Alarm;
   /** By interlock: when the dead time after an output that was edited or deleted ends. */
   readonly pauses: Map<string, Range>;
+  /** While rules are starting: the answers that are the same for all of them. */
+  answers?: Readonly<Record<string, boolean>> | undefined;
   /** An image of its card, which is about to be written back. */
   image?: NodeState | undefined;
 }
@@ -454,6 +456,13 @@ export function initialState(): NodeState {
 
 export function wallTimeOf({ clock, nowMs }: NodeState): number {
   return nowMs + clock.offsetMs;
+}
+
+/** Asks once for all rules that start together, since separate answers would multiply. */
+export function askOnce(state: NodeState, question: string, either: Either): boolean {
+  const answer = state.answers?.[question] ?? either();
+  state.answers = { ...state.answers, [question]: answer };
+  return answer;
 }
 
 export function inAnyOrder<Item>(items: readonly Item[], either: Either): Item[] {

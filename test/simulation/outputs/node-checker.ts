@@ -82,7 +82,14 @@ function coursesOf(atMs: number, happenings: readonly (NodeEvent | Effect)[]): C
   const effects = happenings.filter(isEffect);
   const catchUp = unchecked((state, either) => advance(state, state.nowMs, either));
   const courseWith = (early: readonly Effect[]): Course => [
-    unchecked((state, either) => advance(state, atMs + EPSILON_MS, either, pins.length > 0)),
+    unchecked((state, either) =>
+      advance(
+        state,
+        atMs + EPSILON_MS,
+        either,
+        () => hasChangedTwice || pins.some((pin) => isAllowed(state, pin)),
+      ),
+    ),
     ...happenings.flatMap((event): Step[] => {
       if (isEffect(event))
         return early.includes(event) ? [(state, either) => followEffect(state, event, either)] : [];
@@ -221,14 +228,20 @@ function explain(state: NodeState, change: Exclude<Effect, PinChange>, either: E
   return follow(state);
 }
 
-function changePin(state: NodeState, { isOn, name }: PinChange, either: Either): string | undefined {
+function isAllowed(state: NodeState, { isOn, name }: PinChange): boolean {
+  const output = state.outputs.get(name);
+  return output !== undefined && verdictOf(state, output).isOn !== !isOn;
+}
+
+function changePin(state: NodeState, change: PinChange, either: Either): string | undefined {
+  const { isOn, name } = change;
   const output = state.outputs.get(name);
   if (output === undefined) return isOn ? `${name} went on, but does not exist` : undefined;
   if (output.isOn === isOn || (!isOn && noteGuardedOff(state, output))) return undefined;
   const atMs = state.nowMs;
   // In small steps, because another timer may end what this one allows.
-  for (let earlyMs = 1; earlyMs <= TOLERANCE_MS && verdictOf(state, output).isOn === !isOn; earlyMs++)
-    advance(state, atMs + earlyMs, either, true);
+  for (let earlyMs = 1; earlyMs <= TOLERANCE_MS && !isAllowed(state, change); earlyMs++)
+    advance(state, atMs + earlyMs, either, () => isAllowed(state, change));
   const verdict = verdictOf(state, output);
   state.nowMs = atMs;
   if (verdict.isOn === !isOn) {

@@ -45,10 +45,10 @@ interface Deadline {
  *
  * @param mayPause whether it may return between two things that are due; only for a step of a few milliseconds
  */
-export function advance(state: NodeState, toMs: number, either: Either, mayPause = false): void {
+export function advance(state: NodeState, toMs: number, either: Either, mayPause?: () => boolean): void {
   for (let isFirst = true; state.phase !== "down"; isFirst = false) {
     const due = deadlinesOf(state, either).filter(({ atMs }) => atMs <= toMs);
-    if (mayPause && !isFirst && due.length > 0 && either()) break;
+    if (!isFirst && due.length > 0 && mayPause?.() === true && either()) break;
     const nextMs = Math.min(...due.map(({ atMs }) => atMs));
     const tied = due.filter(({ atMs }) => atMs < nextMs + 1);
     const next =
@@ -59,6 +59,8 @@ export function advance(state: NodeState, toMs: number, either: Either, mayPause
     next.happen();
     enforceProtections(state);
     noteEffects(state);
+    // Most orders of timers that end together lead to the same state.
+    if (tied.length > 1) either.merge();
   }
   state.nowMs = Math.max(state.nowMs, toMs);
 }

@@ -104,6 +104,7 @@ export class WatchedNode {
       },
     });
     machine.onPause = () => this.#end("hang");
+    machine.onClockJump = () => this.#sampleClock();
     machine.guard = {
       connect: (clock) => guard.connect(clock),
       losePeer: () => {

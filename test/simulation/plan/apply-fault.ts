@@ -25,6 +25,11 @@ export function applyFault(world: World, fault: Fault): () => void {
   return applyToMachine(world, machineOf(world, fault.machine), fault);
 }
 
+function setClock(machine: SimulatedMachine, wallMs: number): void {
+  machine.clock.jumpTo(wallMs);
+  machine.onClockJump();
+}
+
 /** @returns a function that lets the time server answer */
 function bootWithoutTimeServer(world: World, machine: SimulatedMachine, wallMs: number): () => void {
   machine.powerOff();
@@ -33,7 +38,7 @@ function bootWithoutTimeServer(world: World, machine: SimulatedMachine, wallMs: 
   machine.start();
   return () => {
     machine.hasTimeServer = true;
-    machine.clock.jumpTo(world.clock.now());
+    setClock(machine, world.clock.now());
     startAgain(machine);
   };
 }
@@ -119,8 +124,8 @@ function applyToMachine(
       };
     }
     case "clock-jump":
-      machine.clock.jumpTo(Math.max(0, machine.clock.now() + fault.byMs));
-      return () => machine.clock.jumpTo(world.clock.now());
+      setClock(machine, Math.max(0, machine.clock.now() + fault.byMs));
+      return () => setClock(machine, world.clock.now());
     case "drift":
       machine.clock.setRate(fault.rate);
       return () => machine.clock.setRate(1);

@@ -80,6 +80,8 @@ export class SimulatedMachine {
   guard: MachineGuard | undefined;
   /** Called when its process is paused. */
   onPause: () => void = () => {};
+  /** Called after its wall clock has jumped. */
+  onClockJump: () => void = () => {};
   /** Called when the power is cut, to end whatever outlives the peer. */
   onPowerOff: () => void = () => {};
   /** Whether the next start sets a damaged store aside, as an operator would have it. */

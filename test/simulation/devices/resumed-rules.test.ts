@@ -257,6 +257,30 @@ it.each([
   },
 );
 
+it("does not resume an on that a time limit has ended before its own end, although a person has repeated it", async () => {
+  const actions = [set("pump", "on"), wait(600), set("pump", "off")];
+  const home = await triggered({ when: closing, actions }, await garden({ maxOnSeconds: 300 }));
+  await home.run(6 * MINUTE_MS);
+  await home.set("pump", "on");
+  await interrupt(home, "power cut");
+  expect(await onAfter(home, 0)).toBe("");
+});
+
+it.each<[string, (home: Home) => Promise<void>]>([
+  ["restart", (home) => home.restart()],
+  ["power cut", (home) => interrupt(home, "power cut")],
+])("remembers a step's own end through a %s while a person has shortened it", async (_, outage) => {
+  const home = await triggered({ when: closing, actions: watering }, await garden({ class: "valve" }, true));
+  await home.run(1_000);
+  await home.set("lawn", "on", 240);
+  await outage(home);
+  await home.run(1_000);
+  await home.set("lawn", "on");
+  await home.run(4 * MINUTE_MS);
+  await interrupt(home, "power cut");
+  expect(await onAfter(home, 0)).toBe("pump lawn");
+});
+
 it("does not resume a sequence with afterRestart: off", async () => {
   const home = await started("off");
   await interrupt(home, "shutdown");

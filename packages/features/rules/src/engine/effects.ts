@@ -50,8 +50,6 @@ export class Effects {
   readonly #components: Components;
   readonly #actions: readonly Action[];
   readonly #byDevice = new Map<string, Effect>();
-  /** The ends that the run has given. A limit or somebody else's command can bring that of an effect forward. */
-  readonly #ownEnds = new Map<string, Deadline | undefined>();
   readonly #seenOn = new Set<string>();
   readonly #delayed: SingleTimer[] = [];
 
@@ -73,7 +71,7 @@ export class Effects {
     for (const timer of this.#delayed.splice(0)) timer.cancel();
     this.#seenOn.clear();
     this.#byDevice.clear();
-    for (const effect of effects) this.#add(effect);
+    for (const effect of effects) this.#byDevice.set(effect.device, effect);
   }
 
   /** @param command undefined if the device has refused it */
@@ -85,7 +83,7 @@ export class Effects {
     const [until, fadesUntil] = [forSeconds, overSeconds].map((seconds) =>
       seconds === undefined ? undefined : Deadline.in(this.#components.clock, seconds * 1_000),
     );
-    this.#add({ device, value, until, fadesUntil });
+    this.#byDevice.set(device, { device, value, until, fadesUntil });
   }
 
   /**
@@ -94,25 +92,22 @@ export class Effects {
    * @param offTime when a later action switches the device off
    */
   observe(device: string, { reason, status, values }: DeviceState, offTime: Deadline | undefined): void {
-    const { clock, devices, now } = this.#components;
+    const { clock, now } = this.#components;
     const effect = this.#byDevice.get(device);
     if (effect === undefined || status !== "ok" || isOff(effect.value)) return;
-    const leftMs = ((effect.until ?? offTime)?.leftMs(clock) ?? Infinity) - SLACK_MS;
     if (Object.values(values)[0] === 0) {
-      const isShared = devices.lastCommandOf(device)?.isShared === true;
-      const hasEnded = this.#seenOn.has(device) || (!isShared && wasSetByOthers(this.#components, device));
-      if (hasEnded && (effect.until === undefined || leftMs > 0)) this.#byDevice.delete(device);
+      if (this.#hasEndedEarly(effect)) this.#byDevice.delete(device);
       return;
     }
     this.#seenOn.add(device);
     if (reason?.source !== "command") return;
-    const limitMs = reason.until === undefined ? Infinity : Date.parse(reason.until) - now();
-    const ownEnd = this.#ownEnds.get(device);
-    const isCutShort = limitMs < ((ownEnd ?? offTime)?.leftMs(clock) ?? Infinity) - SLACK_MS;
-    const hasMoved = Math.abs(limitMs - SLACK_MS - leftMs) > SLACK_MS;
-    if (!isCutShort) this.#byDevice.set(device, { ...effect, until: ownEnd });
-    else if (hasMoved && !this.#isEndOfOtherRun(device, limitMs))
-      this.#byDevice.set(device, { ...effect, until: Deadline.in(clock, limitMs) });
+    const leftMs = (end: Deadline | undefined): number => (end ?? offTime)?.leftMs(clock) ?? Infinity;
+    const shownMs = reason.until === undefined ? Infinity : Date.parse(reason.until) - now();
+    const { ownEnd } = effect.cutShort ?? { ownEnd: effect.until };
+    if (shownMs >= leftMs(ownEnd) - SLACK_MS)
+      this.#byDevice.set(device, { ...effect, until: ownEnd, cutShort: undefined });
+    else if (Math.abs(shownMs - leftMs(effect.until)) > SLACK_MS && !this.#isEndOfOtherRun(device, shownMs))
+      this.#byDevice.set(device, { ...effect, until: Deadline.in(clock, shownMs), cutShort: { ownEnd } });
   }
 
   /**
@@ -146,9 +141,12 @@ export class Effects {
     for (const effect of this.list()) if (devices.includes(effect.device)) this.#repeat(effect);
   }
 
-  #add(effect: Effect): void {
-    this.#byDevice.set(effect.device, effect);
-    this.#ownEnds.set(effect.device, effect.until);
+  /** For an output that is off: whether it has gone off before the end that the run has given. */
+  #hasEndedEarly({ cutShort, device, until }: Effect): boolean {
+    const { clock, devices } = this.#components;
+    if (until !== undefined && until.leftMs(clock) <= SLACK_MS) return cutShort !== undefined;
+    const isShared = devices.lastCommandOf(device)?.isShared === true;
+    return this.#seenOn.has(device) || (!isShared && wasSetByOthers(this.#components, device));
   }
 
   /** An output shows the end of its latest command, even if an earlier run that shares it keeps it on for longer. */
@@ -179,11 +177,14 @@ export class Effects {
     timer.set(delayMs);
   }
 
-  #repeat({ device, fadesUntil, until, value }: Effect): void {
+  #repeat({ cutShort, device, fadesUntil, until, value }: Effect): void {
     const { clock, set } = this.#components;
     if (!this.list().some((each) => each.device === device)) return;
     const [forSeconds, overSeconds] = [until, fadesUntil].map((end) => end && end.leftMs(clock) / 1_000);
     set({ device, value, forSeconds, overSeconds });
+    // The command has just been noted, as if the run itself had chosen its end.
+    const noted = this.#byDevice.get(device);
+    if (noted !== undefined && cutShort !== undefined) this.#byDevice.set(device, { ...noted, cutShort });
   }
 
   /** Numbers and thermostats keep their values, unless the rule itself switches them off after an interruption. */

@@ -40,6 +40,8 @@ const effectSchema = ({ deadline }: Times) =>
     device: z.string(),
     value: z.union([z.number(), z.string()]),
     until: deadline.optional(),
+    /** Set while a limit or somebody else's command has brought `until` forward: the end that the run itself has given. */
+    cutShort: z.object({ ownEnd: deadline.optional() }).optional(),
     fadesUntil: deadline.optional(),
   });
 

@@ -65,15 +65,13 @@ describe("an app with default settings", () => {
     expect(await placesIn(mesh)).toEqual([idOf("c")]);
   });
 
-  it("goes to another node only with a new deployment after its own node's target has vanished", async () => {
+  it("goes to another node once its own node's target is removed", async () => {
     const mesh = await AppMesh.of(["a", "b"]);
     mesh.ports.targets.set("usb", idOf("a"));
     await mesh.up(WIKI);
     mesh.ports.targets.delete("usb");
-    expect(await placesIn(mesh)).toEqual([idOf("a")]);
-    expect((await mesh.view()).backupRisks).toMatchObject([{ kind: "disk" }]);
-    await mesh.up(WIKI);
-    expect(await placesIn(mesh)).toContain(idOf("b"));
+    expect(await placesIn(mesh)).toEqual([idOf("b")]);
+    expect((await mesh.view()).backupRisks).toEqual([]);
   });
 
   it("leaves its own card when a second node joins", async () => {
@@ -199,4 +197,17 @@ it.each<[string, { down?: string; claimant?: string }, string]>([
   expect(
     policyInEffect(...([components, record] as unknown as Parameters<typeof policyInEffect>))?.keeper,
   ).toBe(expected);
+});
+
+it("an app leaves the folder on its own card that it was deployed with, once a second node has joined", () => {
+  const backup = { ...automatic, keeper: "a", target: "1" };
+  const record = { name: "wiki", instances: [{ node: "a" }], backup };
+  const components = {
+    documents: { node: () => ({ collection: () => ({ all: () => [] }) }) },
+    nodes: { all: () => ["a", "b"], isAlive: () => true },
+    ports: { backups: { targets: () => [folder("1")], substitutes: () => ["a", "b"] } },
+  };
+  expect(
+    policyInEffect(...([components, record] as unknown as Parameters<typeof policyInEffect>)),
+  ).toMatchObject({ keeper: "b", target: null });
 });

@@ -54,9 +54,8 @@ export function policyInEffect(
   const target = meshTargetFor(components, appNodes, backup);
   if (target !== undefined)
     return at(target.id === backup.target && isMember ? backup.keeper : target.node, target.id);
-  // A keeper can read the backups, and any member can hide a target, so a missing one sends them to no new node.
-  if (isMember && (backup.target !== null || !appNodes.includes(backup.keeper)))
-    return at(backup.keeper, null);
+  // A keeper can read the backups, and any member can hide a target, so they go to a new node only to leave the app's own card.
+  if (isMember && !appNodes.includes(backup.keeper)) return at(backup.keeper, null);
   // Only the first counts, because a member could also report the others as down.
   const other = ports.backups.substitutes().find((node) => !appNodes.includes(node));
   const used = repositoriesOf(components, name).filter((each) => each.target === null);

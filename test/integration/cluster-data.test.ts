@@ -119,6 +119,7 @@ async function start() {
       trust: { clock: { isKnown: () => true } },
       timeZone: () => undefined,
       backupsOf: listed,
+      substitutes: () => [NODE, OLD, KEEPER],
       runTask: tasks.runTask,
     },
     nodes: { self: NODE, all: () => [NODE, KEEPER, OLD], nameOf: (node) => node, isAlive: () => true },

@@ -1,4 +1,3 @@
-import { rendezvousOrder } from "@pi-controller/runtime";
 import { sampleNodeId, VirtualClock } from "@pi-controller/runtime/testing";
 import { DAY_MS, HOUR_MS, MeshError, MINUTE_MS, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -6,7 +5,7 @@ import { ClusterBackups, type ClusterBackupsComponents } from "./cluster-backups
 import type { DataSet, StoredBackup } from "./port.ts";
 
 const SELF = sampleNodeId(1);
-const [FIRST = "", SECOND = ""] = rendezvousOrder("kuma/", [sampleNodeId(2), sampleNodeId(3)]);
+const [FIRST, SECOND, NEWEST] = [sampleNodeId(4), sampleNodeId(2), sampleNodeId(3)];
 const dataSet = {
   name: "kuma",
   revision: 1,
@@ -42,10 +41,11 @@ function startNode(policy: DataSet["policy"] = dataSet.policy) {
     ...{ clock, now, timeZone: () => "UTC", backupsOf: () => listed },
     nodes: {
       self: SELF,
-      all: () => [SELF, FIRST, SECOND],
+      all: () => [SELF, SECOND, NEWEST, FIRST],
       nameOf: String,
       isAlive: (node: NodeId) => !down.has(node),
     },
+    substitutes: () => [FIRST, SELF, SECOND, NEWEST],
     standbyFor: (_: string, keeper: NodeId) => (down.has(keeper) ? SECOND : undefined),
     trust: { clock: { isKnown: () => true } },
     transfers: { reach: async () => ({}) },
@@ -126,6 +126,14 @@ describe("scheduled backups of data in a cluster", () => {
       ["02T03:00", SECOND],
       ["03T03:00", FIRST],
     ]);
+  });
+
+  it("go to no third node while the first two seem to be down", async () => {
+    const { clock, down, failures, made } = startNode();
+    down.add(FIRST).add(SECOND);
+    await clock.advance(HOUR_MS);
+    expect(made).toEqual([]);
+    expect(String(failures[0])).toContain(`Backups go to ${FIRST} or ${SECOND}`);
   });
 
   it("are retried less and less often until another node can store them", async () => {

@@ -1,6 +1,6 @@
 import type { MeshContext } from "@pi-controller/feature";
 import type { PeerOutput } from "@pi-controller/mesh";
-import { errorMessage, rendezvousOrder } from "@pi-controller/runtime";
+import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { listOf } from "../backup/app-backups.ts";
 import { isTrialDue } from "../backup/due.ts";
@@ -23,6 +23,9 @@ import type {
   StoredBackup,
 } from "./port.ts";
 
+/** A keeper can read the data, so only one node stands in for the usual one. */
+const MAX_KEEPERS = 2;
+
 type BackupOptions = Parameters<DataBackups["backUp"]>[2];
 
 export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "nodes" | "now" | "timeZone"> {
@@ -42,6 +45,8 @@ export interface ClusterBackupsComponents extends Pick<MeshContext, "clock" | "n
   readonly meshTarget?: () => Pick<MeshTarget, "id" | "node"> | undefined;
   /** See `BackupsPort.standbyFor`. */
   readonly standbyFor?: (target: string, keeper: NodeId) => NodeId | undefined;
+  /** See `BackupsPort.substitutes`. */
+  readonly substitutes: () => readonly NodeId[];
   /** Runs a root task under a new id until it ends, and cancels it if the signal aborts. */
   readonly runTask: <Task extends AppTask>(
     task: Task,
@@ -176,21 +181,25 @@ export class ClusterBackups implements DataBackups {
         );
       }
     }
-    throw failure ?? new MeshError("UNAVAILABLE", "No other node is up to store the backup");
+    const names = this.#defaultKeepers().map((node) => nodes.nameOf(node));
+    throw failure ?? new MeshError("UNAVAILABLE", `Backups go to ${names.join(" or ")}, which is down`);
   }
 
-  /**
-   * By default the other nodes. Only a node that is alone keeps its own. A keeper can read the data, so the order depends on
-   * nothing that a member could write to a document.
-   */
-  #candidates({ name, policy }: DataSet): readonly NodeId[] {
+  /** By default other nodes. Only a node that is alone keeps its own. */
+  #candidates({ policy }: DataSet): readonly NodeId[] {
     const { nodes } = this.#components;
     const chosen = this.#chosenKeepers(policy);
     if (chosen.length > 0) return chosen;
     if (nodes.all().length === 1) return [nodes.self];
-    return rendezvousOrder(`${name}/`, nodes.all()).filter(
-      (node) => node !== nodes.self && nodes.isAlive(node),
-    );
+    return this.#defaultKeepers().filter((node) => nodes.isAlive(node));
+  }
+
+  /** They are chosen before asking who is alive, or a member could get a turn by reporting the others as down. */
+  #defaultKeepers(): readonly NodeId[] {
+    const { nodes, substitutes } = this.#components;
+    return substitutes()
+      .filter((node) => node !== nodes.self)
+      .slice(0, MAX_KEEPERS);
   }
 
   /** The policy's keeper, if it names one. While a target's keeper is down, its standby comes first. */

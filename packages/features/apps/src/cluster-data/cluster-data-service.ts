@@ -51,6 +51,7 @@ export function clusterDataService(components: AppsComponents, keeper: KeeperSer
     transfers: keeper.transfers,
     meshTarget: () => meshTargetFor(components, [nodes.self]),
     standbyFor: (target, node) => components.ports.backups.standbyFor(target, node),
+    substitutes: () => ports.backups.substitutes(),
     keeper: { lend: (id) => keeper.use().lend(id), adopt: (...request) => keeper.use().adopt(...request) },
     keepers: {
       ...keeperClient(network, async () => keeper.use()),

@@ -51,6 +51,7 @@ async function start({ members = ["a", "b"], earlier = [] as object[], result = 
     transfers,
     now: () => Date.parse(day(10)),
     backupsOf: () => earlier,
+    substitutes: () => members,
   };
   return {
     ...keepers,
@@ -129,7 +130,7 @@ it("keeps its own backups only in a mesh of one", async () => {
   await (await start({ members: ["a"] })).backups.backUp(dataSet, source, { signal });
   const { backups } = await start({ members: ["a", "down"] });
   await expect(backups.backUp(dataSet, source, { signal })).rejects.toThrow(
-    refusal("UNAVAILABLE", "No other node"),
+    refusal("UNAVAILABLE", "Backups go to down, which is down"),
   );
 });
 
@@ -159,7 +160,11 @@ it.each([
     documents: { own: { collection: () => memoryCollection() } },
     ports: {
       clusters: { backupGrantFor: async () => grant },
-      backups: { targets: () => [{ id: "usb", node: "a", isApproved: true }], standbyFor() {} },
+      backups: {
+        targets: () => [{ id: "usb", node: "a", isApproved: true }],
+        standbyFor() {},
+        substitutes: () => ["a"],
+      },
     },
   };
   const openShared = (place: object) => Promise.reject(new Error(`Opening ${JSON.stringify(place)}`));

@@ -10,7 +10,7 @@ export interface DataSet {
   /** Set for a volume that belongs to no app. */
   readonly volume?: VolumeClaim;
   readonly policy: {
-    /** Null for the mesh's target, or else any other node. */
+    /** Null for the mesh's target, or else the oldest other node. */
     readonly keeper: NodeId | null;
     readonly target: string | null;
     readonly everyHours: number;

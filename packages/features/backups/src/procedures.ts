@@ -2,7 +2,6 @@ import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
 import { restorableParts } from "@pi-controller/feature/backup";
 import { type CallContext, type Implementation, implement, isAway } from "@pi-controller/procedures";
-import { MeshError } from "@pi-controller/schema";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
 import { takeOverLostNode } from "./lost-nodes.ts";
@@ -19,6 +18,7 @@ import {
   unfinishedRestore,
 } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
+import { kitRequired } from "./targets/copy-target.ts";
 import { waitForRecord } from "./wait-for-record.ts";
 
 const FETCH_TIMEOUT_MS = 30_000;
@@ -110,11 +110,7 @@ export function additionProcedures(
     implement(contract.addBackupTarget, async (addition, call) => {
       const { kind, node, place } = addition;
       const isNewServer = kind !== "folder" && targets.all().every((each) => each.place !== place);
-      if (isNewServer && kit.recipients().length === 0)
-        throw new MeshError(
-          "FAILED_PRECONDITION",
-          "Create an emergency kit first, on the Backups page or with pictl backups create-kit. Without one, whoever can read the server could guess the admins' passwords from the backups",
-        );
+      if (isNewServer && kit.recipients().length === 0) throw kitRequired();
       const unapproved = approvals.unsignedOn(node);
       const { standbys, ...result } = await calls.call(storeTarget, { ...addition, unapproved }, call);
       if (result.target !== null)
@@ -122,7 +118,8 @@ export function additionProcedures(
       return result;
     }),
     implement(storeTarget, async ({ node: _node, unapproved, ...settings }, { beginChange }) => {
-      const added = await targets.add(settings, beginChange, unapproved);
+      const lacksKit = kit.recipients().length === 0;
+      const added = await targets.add(settings, { beginChange, lacksKit, unapproved });
       if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
       maintenance.checkSoon();
       const target = targets.all().find(({ id }) => id === added.id) ?? null;

@@ -151,6 +151,14 @@ describe("a mesh without a kit", () => {
     expect(await addAsUser({ kind: "folder", place: "/mnt/usb" })).toMatchObject({ target: { id: ID } });
   });
 
+  it("refuses a folder on a network share", async () => {
+    const { addAsUser, bucket } = await start();
+    Object.assign(bucket.target, { isShare: true });
+    await expect(addAsUser({ kind: "folder", place: "/mnt/nas" })).rejects.toThrow(
+      "Create an emergency kit first",
+    );
+  });
+
   it("accepts a server again that it already has", async () => {
     const { add, addAsUser } = await start();
     await add("a");

@@ -24,6 +24,8 @@ export interface CopyTarget {
   readonly folder?: string | undefined;
   /** The mount point of the drive that holds a folder; undefined on the system disk, and for servers. */
   readonly mountPoint?: string | undefined;
+  /** Whether a folder is on a network share. */
+  readonly isShare?: boolean;
   /** Measures a folder's drive; undefined for a server. */
   readonly space?: (() => Promise<StatsFs>) | undefined;
   /** Creates or replaces a file atomically. */
@@ -42,6 +44,13 @@ export interface CopyTarget {
   remove(name: string): Promise<void>;
   /** Closes connections and cancels transfers. May be called more than once. */
   close(): void;
+}
+
+export function kitRequired(): MeshError {
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    "Create an emergency kit first, on the Backups page or with pictl backups create-kit. Without one, whoever can read the server could guess the admins' passwords from the backups",
+  );
 }
 
 export function wrongField(field: string, message: string): MeshError {

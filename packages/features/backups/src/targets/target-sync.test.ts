@@ -85,6 +85,11 @@ it.each([
   expect(readdirSync(usb)).toEqual(expected.map(fileOf));
 });
 
+it("a folder on a network share gets no backup that a password opens", async () => {
+  await sync([backup("2"), { ...backup("1"), recipient: ADMINS }], { faults: { isShare: true } });
+  expect(readdirSync(usb)).toEqual([fileOf("2")]);
+});
+
 it("replaces copies that were deleted or truncated", async () => {
   const backups = [backup("2"), backup("1")];
   const clusters = [clusterData("lab-of-2", "2")];

@@ -29,7 +29,7 @@ export interface TargetSyncComponents {
 /** One pass over one target. Its `record` reflects the progress so far, even after a failure. */
 export class TargetSync {
   readonly #components: TargetSyncComponents;
-  readonly #wanted: CopiedBackups;
+  #wanted: CopiedBackups;
   #record: TargetRecord;
   #present: readonly Copy[];
   #failedWrites = 0;
@@ -55,7 +55,8 @@ export class TargetSync {
 
   /** Finds out which copies exist, deletes the obsolete ones and makes the missing ones. @throws the first failure */
   async run(target: CopyTarget, signal: AbortSignal): Promise<void> {
-    const { mountPoint } = target;
+    const { isShare, mountPoint } = target;
+    if (isShare === true) this.#wanted = forServer(this.#wanted);
     if (mountPoint !== undefined) this.#record = { ...this.#record, mountPoint };
     if (this.#record.isRestored) await this.#adoptCopies(target);
     const failures = await this.#findCopies(target);

@@ -28,7 +28,7 @@ import {
   targetsCollection,
 } from "../records.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
-import type { CopyTarget, TargetSettings } from "./copy-target.ts";
+import { type CopyTarget, kitRequired, type TargetSettings } from "./copy-target.ts";
 import type { openTarget } from "./open-target.ts";
 import type { SharedTargets, SharedTargetsComponents } from "./shared-targets.ts";
 import type { TargetSync, TargetSyncComponents } from "./target-sync.ts";
@@ -55,6 +55,14 @@ export interface TargetsComponents
   readonly openTarget: typeof openTarget;
   readonly newId: () => string;
   readonly logger: Logger;
+}
+
+interface AdditionOptions {
+  readonly beginChange?: CallOrigin["beginChange"];
+  /** Refuses a folder on a network share, which would get no backups. */
+  readonly lacksKit?: boolean;
+  /** The targets that may be added again unchanged, for a user to sign them. */
+  readonly unapproved?: readonly string[];
 }
 
 type ListedTarget = TargetRecord & { readonly node: NodeId };
@@ -235,14 +243,12 @@ export class Targets implements Service {
   /**
    * Tests a target, and adds it if it passes. If this node already has it with other credentials, they are replaced.
    *
-   * @param unapproved the targets that may be added again unchanged, for a user to sign them
    * @returns its id; or, for an SSH server without `hostKey`, only the host key for the user to verify
-   * @throws MeshError INVALID_ARGUMENT naming the field; ALREADY_EXISTS; and as `testTarget`
+   * @throws MeshError INVALID_ARGUMENT naming the field; ALREADY_EXISTS; FAILED_PRECONDITION; and as `testTarget`
    */
   async add(
     settings: TargetSettings,
-    beginChange?: CallOrigin["beginChange"],
-    unapproved: readonly string[] = [],
+    { beginChange, lacksKit = false, unapproved = [] }: AdditionOptions = {},
   ): Promise<{ readonly hostKey: string } | { readonly id: string }> {
     await this.#load();
     const { sshPlace, sshSettingsToStore } = await import("./ssh-target.ts");
@@ -253,6 +259,10 @@ export class Targets implements Service {
     }
     const id = this.#components.newId();
     const target = await this.#components.openTarget(settings, { mountPoints: this.#mountPoints() });
+    if (lacksKit && target.isShare === true) {
+      target.close();
+      throw kitRequired();
+    }
     await testTarget(target, `pi-controller-test-${id}`).finally(() => target.close());
     const stored = await sshSettingsToStore(settings);
     const added = await this.#additions.run(async () => {

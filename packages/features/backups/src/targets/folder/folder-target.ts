@@ -10,6 +10,7 @@ import { type CopyTarget, wrongField } from "../copy-target.ts";
 import { findMount, type KnownDrives, requireDrive } from "./drive.ts";
 import { driveQueueOf } from "./drive-queue.ts";
 import { folderError } from "./folder-errors.ts";
+import { isShare } from "./mounts.ts";
 
 const OWNER_ONLY = 0o600;
 /** What copies of backups leave free, because the folder may be on a card that the system runs from. A small drive keeps a share. */
@@ -30,6 +31,7 @@ export async function folderTarget(folder: string, drives: KnownDrives = {}): Pr
   const { signal } = closed;
   const onDrive = await driveAccess(folder);
   const mountPoint = await onDrive(() => requireDrive(folder, drives));
+  const mount = await onDrive(() => findMount(folder));
   // Not `join`, which would resolve `..` without regard to symbolic links.
   const pathOf = (name: string) => `${folder}/${name}`;
   const store = (name: string, bytes: number, content: () => Content, keepsReserve = false) =>
@@ -45,6 +47,7 @@ export async function folderTarget(folder: string, drives: KnownDrives = {}): Pr
   return {
     folder,
     mountPoint,
+    isShare: mount !== undefined && isShare(mount),
     write: (name, content) => store(name, content.length, () => content),
     writeFile: (name, { bytes, path }) => store(name, bytes, () => createReadStream(path), true),
     read: (name, range) =>

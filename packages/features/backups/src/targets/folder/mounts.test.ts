@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { configuredMountPoints, mountOf } from "./mounts.ts";
+import { configuredMountPoints, isShare, mountOf } from "./mounts.ts";
 
 const MOUNT_INFO = String.raw`28 1 179:2 / / ro,noatime shared:1 - ext4 /dev/root rw
 31 28 0:40 / /mnt/my\040stick rw master:7 - autofs systemd-1 rw,fd=51
@@ -23,4 +23,10 @@ it("lists the drives in an fstab, without comments, swap and bind mounts", () =>
 /var/photos /srv/photos none defaults,bind
 `;
   expect(configuredMountPoints(fstab)).toEqual(["/", "/srv/my stick"]);
+});
+
+it("tells network shares from drives, also from those that FUSE serves", () => {
+  const shares = ["nfs", "nfs4", "cifs", "smb3", "ceph", "fuse", "fuse.sshfs", "fuse.rclone"];
+  const drives = ["ext4", "exfat", "vfat", "ntfs3", "fuseblk"];
+  expect([...shares, ...drives].filter((type) => isShare({ type }))).toEqual(shares);
 });

@@ -24,6 +24,11 @@ export function mountOf(path: string, mountInfo: string): Mount | undefined {
     .at(-1);
 }
 
+/** Whether a server holds the files. FUSE file systems on a local disk have the type `fuseblk`. */
+export function isShare({ type }: Pick<Mount, "type">): boolean {
+  return /^(?:nfs|cifs|smb|ceph|fuse(?!blk))/.test(type);
+}
+
 /** The mount points of drives and network shares in an fstab(5). */
 export function configuredMountPoints(fstab: string): string[] {
   return fstab.split("\n").flatMap((line) => {

@@ -2,7 +2,7 @@
 
 import { refusal } from "@pi-controller/feature/testing";
 import { MeshError } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { listAppBackups, moveApp, restoreApp, stopApp } from "../contract/index.ts";
 import { repositoriesCollection } from "../records.ts";
 import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
@@ -99,6 +99,22 @@ it("restores with a newer image if the registry has deleted the backup's", async
   mesh.world.registry.delete(`wiki@${old?.digest}`);
   await mesh.succeed(restoreApp, on("b"));
   expect(mesh.data("b").at(-1)?.image).toBe(newer);
+});
+
+it("restores with no newer image merely because one download has failed", async () => {
+  const mesh = await stoppedAfterBackup();
+  const old = mesh.data("a")[0]?.image;
+  mesh.world.push("wiki:1");
+  const { failures } = mesh.machine("b");
+  failures.set("pull", new MeshError("UNAVAILABLE", "The connection was reset"));
+  // Only the first pull fails, and the step is retried.
+  vi.spyOn(failures, "get").mockImplementation((kind) => {
+    const failure = new Map(failures).get(kind);
+    failures.delete(kind);
+    return failure;
+  });
+  await mesh.succeed(restoreApp, on("b"));
+  expect([failures.size, mesh.data("b").at(-1)?.image]).toEqual([0, old]);
 });
 
 describe("after data has vanished, a restore", () => {

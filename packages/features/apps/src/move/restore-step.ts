@@ -50,13 +50,8 @@ export async function prepareRestore(
       repository,
     } as const;
     const known = imagesOf(saved, apps.get(name));
-    await preparation
-      .prepare(revision, { known, pins: saved.pins, takesNewest: false }, intent, step)
-      .catch((error: unknown) => {
-        if (step.signal.aborted || Object.keys(saved.pins).length === 0) throw error;
-        // Registries delete old images. Another one of the same tag is better than no restore.
-        return preparation.prepare(revision, { known, pins: {}, takesNewest: false }, intent, step);
-      });
+    const choice = { known, pins: saved.pins, takesNewest: false, replacesDeleted: true };
+    await preparation.prepare(revision, choice, intent, step);
   } catch (error) {
     await tasks.run({ kind: "discard", app: name, kept }).catch(() => undefined);
     throw error;

@@ -18,6 +18,8 @@ export interface ImageChoice {
   readonly pins: Pins;
   /** Whether to pull a tag although Docker has an image with it. */
   readonly takesNewest: boolean;
+  /** Whether to take a tag's image if the registry has deleted the pinned one, which is better than no restore. */
+  readonly replacesDeleted?: boolean;
 }
 
 /** Describes images for a plan. Only those that the node would have to pull are looked up. */
@@ -125,11 +127,12 @@ interface WantedImage {
 }
 
 async function fetchImage(
-  { apps, ports, root, tasks }: Components,
+  components: Components,
   { local, platform, reference }: WantedImage,
-  { known, pins, takesNewest }: ImageChoice,
+  { known, pins, replacesDeleted, takesNewest }: ImageChoice,
   options: TaskOptions & { readonly signal: AbortSignal },
 ): Promise<InstalledImage> {
+  const { apps, ports, root, tasks } = components;
   const kept = known.find((each) => each.reference === reference && local.some(({ id }) => id === each.id));
   if (kept !== undefined && !takesNewest) return kept;
   const pin = takesNewest ? undefined : pins[reference];
@@ -159,9 +162,18 @@ async function fetchImage(
   // Its upload was deleted, and no registry has ever had it.
   if (kept?.pin === null) return kept;
   const platforms = platform === undefined ? {} : { [name]: platform };
-  const [pulled] = await tasks.run({ kind: "pull", images: [name], platforms }, options);
-  if (pulled === undefined) throw new MeshError("INTERNAL", `Docker did not pull ${reference}`);
-  return { reference, id: pulled.id, pin: pin ?? digestOf(pulled), upload: null };
+  try {
+    const [pulled] = await tasks.run({ kind: "pull", images: [name], platforms }, options);
+    if (pulled === undefined) throw new MeshError("INTERNAL", `Docker did not pull ${reference}`);
+    return { reference, id: pulled.id, pin: pin ?? digestOf(pulled), upload: null };
+  } catch (error) {
+    if (replacesDeleted !== true || pin === undefined || options.signal.aborted) throw error;
+    // A download that has merely failed must not put another version onto the data.
+    const [remote] = await tasks.run({ kind: "look-up", images: [name] }, options);
+    if (remote?.state !== "missing") throw error;
+    options.onProgress?.(`The registry has deleted this version of ${reference}. Taking another`);
+    return fetchImage(components, { local, platform, reference }, { known, pins: {}, takesNewest }, options);
+  }
 }
 
 /** True with containerd's image store. There an image that was built on the node has a digest too, and only its registry can tell. */

@@ -187,8 +187,8 @@ function writeControl(root: string, architecture: Architecture, version: string)
     Architecture: architecture,
     Maintainer: "Pi-Controller <pi-controller@localhost>",
     "Installed-Size": kilobytes,
-    Depends: `init-system-helpers, libatomic1, libc6 (>= ${GLIBC}), libgcc-s1, libstdc++6 (>= 12), passwd, systemd (>= 252)`,
-    Recommends: "nftables",
+    // nftables has the priority "important", so Raspberry Pi OS comes with it, and a Pi needs no internet to join.
+    Depends: `init-system-helpers, libatomic1, libc6 (>= ${GLIBC}), libgcc-s1, libstdc++6 (>= 12), nftables, passwd, systemd (>= 252)`,
     Suggests: "avahi-daemon, catatonit, crun, pigpiod, podman, tpm2-tools",
     Section: "net",
     Priority: "optional",

@@ -116,6 +116,7 @@ describe.skipIf(skipWithout(capabilities.machines))("the package on Debian 12", 
       const [pi, laptop] = [await lan.boot("pi-a"), { host: lan.addHost("laptop") }];
       expect(await pi.run(["cat", "/etc/debian_version"])).toMatch(/^12\./);
       await install(pi, file);
+      expect(await pi.run(["dpkg-query", "--status", "pi-controller"])).toMatch(/^Depends: .*nftables/m);
       expect(await pageOf(pi, laptop)).toContain("<title>");
       await claimMesh(askOver(laptop, pi), { code: await shownCode(pi), meshName: "garden" });
       await expect

@@ -14,12 +14,13 @@ import { PATIENCE_MS } from "../support/wait.ts";
 
 const POD = "10.42.0.5";
 const SERVICE = "10.43.0.9";
+const [POD_V6, SERVICE_V6] = ["fd42::5", "fd43::9"];
 const LOAD_BALANCER = "192.0.2.80";
 const [NODE_PORT, HOST_PORT] = [30_080, 8_080];
 const SERVER = `require("net").createServer((socket) => socket.end()).listen(80, () => console.log())`;
 /** Prints the targets that accept a connection. A dropped packet gets no answer at all. */
 const CLIENT = `for (const target of process.argv.slice(1)) {
-  const [host, port = 80] = target.split(":");
+  const [host, port = 80] = target.includes("::") ? [target] : target.split(":");
   const socket = require("net").connect({ host, port, timeout: 2_000 }, () => (console.log(target), socket.destroy()));
   socket.on("timeout", () => socket.destroy()).on("error", () => {});
 }`;
@@ -74,8 +75,9 @@ describe.skipIf(skipWithout(capabilities.nftables))("a node of an adopted cluste
 
   async function applyFilter(serviceCidr = "10.43.0.0/16"): Promise<void> {
     const { routes, tunnels } = await podGateways({ run: (program, args) => run(pi, program, args) });
-    const others = [{ isServer: true, addresses: [member.address] }];
-    const place = { isServer: false, podCidr: "10.42.0.0/16", serviceCidr, flannelBackend: "vxlan", others };
+    const others = [{ isServer: true, addresses: [member.address, "fd00::3"] }];
+    const ranges = { podCidr: "10.42.0.0/16", serviceCidr, ipv6Ranges: ["fd42::/56", "fd43::/112"] };
+    const place = { isServer: false, ...ranges, flannelBackend: "vxlan", others };
     const gateways = [...tunnels, ...routes.map(({ via }) => via)];
     shell(
       pi,
@@ -90,6 +92,26 @@ describe.skipIf(skipWithout(capabilities.nftables))("a node of an adopted cluste
     await expectReachable(laptop, targets);
     await applyFilter();
     expect(await reachable(laptop, targets)).toEqual([]);
+  }
+
+  /** Makes the cluster dual-stack. The LAN is fd00::/64. */
+  function addIpv6(): void {
+    for (const [index, host] of [pi, laptop, member].entries())
+      shell(host, `ip address add fd00::${index + 1}/64 dev eth0 nodad`);
+    for (const host of [laptop, member]) shell(host, "ip route add fd42::/15 via fd00::1");
+    shell(
+      pi,
+      `ip address add fd42::1/64 dev cni0 nodad
+      echo 1 > /proc/sys/net/ipv6/conf/all/forwarding
+      nft --file -`,
+      `table ip6 kube-proxy {
+        chain prerouting {
+          type nat hook prerouting priority dstnat
+          ip6 daddr ${SERVICE_V6} dnat to ${POD_V6}
+        }
+      }`,
+    );
+    shell(pod, `ip address add ${POD_V6}/64 dev eth0 nodad; ip route add default via fd42::1`);
   }
 
   beforeAll(async () => {
@@ -125,6 +147,7 @@ describe.skipIf(skipWithout(capabilities.nftables))("a node of an adopted cluste
     for (const host of [laptop, member])
       for (const range of ["10.42.0.0/15", LOAD_BALANCER])
         shell(host, `ip route add ${range} via ${pi.address}`);
+    addIpv6();
     for (const { namespace } of [pi, pod, laptop]) {
       const server = spawn("ip", ["netns", "exec", namespace, process.execPath, "--eval", SERVER]);
       cleanup.add(() => void server.kill());
@@ -137,12 +160,15 @@ describe.skipIf(skipWithout(capabilities.nftables))("a node of an adopted cluste
   it("forwards nothing that a neighbour routes to a pod or a Service", () =>
     expectClosedToLaptop([POD, SERVICE]));
 
+  it("forwards nothing that a neighbour routes to the IPv6 address of a pod or a Service", () =>
+    expectClosedToLaptop([POD_V6, SERVICE_V6]));
+
   it("serves NodePorts, hostPorts and LoadBalancers to a neighbour", () =>
     expectReachable(laptop, [`${pi.address}:${NODE_PORT}`, `${pi.address}:${HOST_PORT}`, LOAD_BALANCER]));
 
-  it("forwards what another node routes to a pod", () => expectReachable(member, [POD]));
+  it("forwards what another node routes to a pod", () => expectReachable(member, [POD, POD_V6]));
 
-  it("lets its pods connect to other machines", () => expectReachable(pod, [laptop.address]));
+  it("lets its pods connect to other machines", () => expectReachable(pod, [laptop.address, "fd00::2"]));
 
   it("admits a node that only a route to its pods reveals", async () => {
     shell(pi, `ip route add 10.42.7.0/24 via ${foreign.address}`);

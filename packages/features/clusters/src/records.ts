@@ -165,6 +165,8 @@ export const adoptionSchema = foreignK3sSchema.pick({ specialSettings: true }).e
   authority: sha256Schema,
   /** If so, `datastore` is `etcd`, and the cluster is not backed up. */
   hasExternalDatastore: z.boolean(),
+  /** Those of a dual-stack cluster, which its upkeep records. */
+  ipv6Ranges: foreignK3sSchema.shape.ipv6Ranges.optional(),
   /** The objects with our names that existed before the adoption. They are never deleted. */
   foundUids: z.array(z.string().max(64)),
   /** All its nodes, as last seen. Members are included, since one that leaves the mesh stays in the cluster. */

@@ -29,7 +29,7 @@ export interface FirewallPorts {
     | {
         readonly cluster: {
           readonly network: Pick<ClusterPlace, "flannelBackend" | "podCidr" | "serviceCidr">;
-          readonly adopted?: object | undefined;
+          readonly adopted?: Pick<ClusterPlace, "ipv6Ranges"> | undefined;
           readonly template?: object | undefined;
         };
         readonly nodes: readonly {
@@ -201,6 +201,7 @@ function clusterPlace({ apiUrlsOf, nodes }: FeatureContext, ports: FirewallPorts
     hasTemplate: place.cluster.template !== undefined,
     podCidr,
     serviceCidr,
+    ipv6Ranges: place.cluster.adopted?.ipv6Ranges,
     flannelBackend,
     offered: ports.offers?.offeredPorts() ?? [],
     others: place.nodes

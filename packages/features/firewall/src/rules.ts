@@ -43,6 +43,8 @@ export interface ClusterPlace {
   readonly apiPort?: number;
   readonly podCidr: string;
   readonly serviceCidr: string;
+  /** Those of its pods and Services. Only an adopted cluster can have any. */
+  readonly ipv6Ranges?: readonly string[] | undefined;
   readonly flannelBackend: string;
   /** The other nodes, with all of their addresses. */
   readonly others: readonly { readonly isServer: boolean; readonly addresses: readonly string[] }[];
@@ -121,7 +123,15 @@ export function keptWithNewSettings(
  * @param lingering ports that were offered, and may still be open
  */
 export function clusterFilterFor(
-  { flannelBackend, isAdopted = false, offered = [], others, podCidr, serviceCidr }: ClusterPlace,
+  {
+    flannelBackend,
+    ipv6Ranges = [],
+    isAdopted = false,
+    offered = [],
+    others,
+    podCidr,
+    serviceCidr,
+  }: ClusterPlace,
   settings: FirewallSettings | undefined,
   {
     gateways,
@@ -138,8 +148,14 @@ export function clusterFilterFor(
     .filter((each) => !isAdded(each))
     .slice(0, MAX_FILTERED_PORTS)
     .map((each) => ({ ...each, from: sorted(each.from) }));
-  const cluster = sorted([podCidr, ...others.flatMap(({ addresses }) => addresses)]);
-  return { ports, ranges: [podCidr, serviceCidr], cluster, gateways: sorted(gateways), isAdopted };
+  const cluster = sorted([podCidr, ...ipv6Ranges, ...others.flatMap(({ addresses }) => addresses)]);
+  return {
+    ports,
+    ranges: [podCidr, serviceCidr, ...ipv6Ranges],
+    cluster,
+    gateways: sorted(gateways),
+    isAdopted,
+  };
 }
 
 /**

@@ -29,7 +29,7 @@ function machine(name: string, special: Partial<ForeignK3sFacts> = {}) {
       serviceCidr: "10.43.0.0/16",
       flannelBackend: "vxlan",
     },
-    ...{ disable: [], specialSettings: [], hasDefaultVolumes: true, ...special },
+    ...{ disable: [], ipv6Ranges: [], specialSettings: [], hasDefaultVolumes: true, ...special },
   };
   return { node: `id-${name}`, name, k3s };
 }

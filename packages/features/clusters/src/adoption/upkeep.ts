@@ -66,13 +66,14 @@ export async function followOwnNode(components: UpkeepComponents): Promise<void>
   await updateLabels(components, updated);
 }
 
-/** Records an upgrade, a move to etcd, and the cluster's nodes, which the firewall must let in. */
+/** Records an upgrade, a move to etcd, and what the firewall needs: the cluster's nodes and IPv6 ranges. */
 async function followCluster(
   { directory, documents, host, own }: UpkeepComponents,
   cluster: ClusterRecord,
 ): Promise<void> {
   const members = directory.nodesOf(cluster).map(({ record }) => record);
   const listed = await withKube(host, listKubeNodes);
+  const { ipv6Ranges = [] } = (await host.inspectForeignK3s()) ?? {};
   const self = listed.find(({ metadata }) => metadata.name === own.get()?.kubeName);
   const version = k3sVersionSchema.safeParse(self?.status?.nodeInfo?.kubeletVersion).data;
   const datastores = members.filter(({ role }) => role === "server").map(({ adopted }) => adopted?.datastore);
@@ -84,7 +85,12 @@ async function followCluster(
       ...stored,
       version: version ?? stored.version,
       datastore: datastores.includes("sqlite") ? "sqlite" : "etcd",
-      adopted: { ...stored.adopted, hasExternalDatastore, nodes: listed.map(listedNode) },
+      adopted: {
+        ...stored.adopted,
+        hasExternalDatastore,
+        nodes: listed.map(listedNode),
+        ...(ipv6Ranges.length > 0 && { ipv6Ranges }),
+      },
     } as const;
     if (!isDeepStrictEqual(updated, stored)) transaction.put(adoptedClustersCollection, cluster.id, updated);
   });

@@ -74,6 +74,8 @@ export const foreignK3sSchema = z.object({
   tlsNames: z.array(z.string().max(253)).max(60),
   podCidr: z.cidrv4().nullable(),
   serviceCidr: z.cidrv4().nullable(),
+  /** The IPv6 ranges of pods and Services in a dual-stack cluster. */
+  ipv6Ranges: z.array(z.cidrv6()).max(2),
   flannelBackend: z.enum(flannelBackends),
   disable: z.array(z.enum(k3sComponents)),
   /** The names of the settings that its data needs, and that a cluster of ours would lack. */

@@ -78,12 +78,13 @@ const LAYOUTS: Record<string, [Files, object]> = {
     {
       ...unit("k3s", ["server"]),
       ...joined("/ssd"),
-      [CONFIG]: `token: ${SECRET}\ncluster-cidr: 10.50.0.0/16,fd00::/56\nsecrets-encryption: true\n`,
+      [CONFIG]: `token: ${SECRET}\ncluster-cidr: 10.50.0.0/16,fd00::/56\nservice-cidr: 10.51.0.0/16,fd01::/112\nsecrets-encryption: true\n`,
       [`${UNITS}/k3s.service.env`]: `K3S_DATA_DIR=/ssd\nK3S_DATASTORE_ENDPOINT="mysql://${SECRET}"\n`,
     },
     {
       datastore: "external",
       podCidr: "10.50.0.0/16",
+      ipv6Ranges: ["fd00::/56", "fd01::/112"],
       specialSettings: ["secrets-encryption", "cluster-cidr"],
     },
   ],

@@ -34,6 +34,9 @@ export async function inspectForeignK3s(access: RootAccess): Promise<ForeignK3sF
     tlsNames: listOf(k3s, "tls-san").slice(0, 60),
     podCidr: ipv4Range(listOf(k3s, "cluster-cidr"), "10.42.0.0/16"),
     serviceCidr: ipv4Range(listOf(k3s, "service-cidr"), "10.43.0.0/16"),
+    ipv6Ranges: ["cluster-cidr", "service-cidr"].flatMap(
+      (name) => listOf(k3s, name).find((range) => range.includes(":")) ?? [],
+    ),
     flannelBackend: flannelBackends.find((known) => known === backend) ?? "none",
     disable: k3sComponents.filter((component) => listOf(k3s, "disable").includes(component)),
     specialSettings: specialSettings(k3s),

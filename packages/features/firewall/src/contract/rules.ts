@@ -59,7 +59,7 @@ export const MAX_FILTERED_PORTS = 200;
 export const clusterFilterSchema = z.strictObject({
   ports: z.array(offeredPortSchema).max(MAX_FILTERED_PORTS),
   /** The ranges of pods and Services, to which a neighbour could otherwise route packets through this node. */
-  ranges: z.array(z.cidrv4()).max(2),
+  ranges: z.array(z.union([z.cidrv4(), z.cidrv6()])).max(4),
   /** The nodes and pods of this node's own cluster, which reach all of the ports and ranges. */
   cluster: z.array(networkSchema).max(1_024),
   /** Likewise, the addresses to which this machine last sent the traffic for other nodes' pods. */

@@ -96,7 +96,9 @@ export function clusterFilterText(filter: ClusterFilter | null): string {
     `${protocol} dport ${port} jump own_cluster`,
   ]);
   const routed = filter.ranges.flatMap((range) =>
-    LAN_INTERFACES.map((name) => `ip daddr ${range} iifname "${name}" jump routed`),
+    LAN_INTERFACES.map(
+      (name) => `${range.includes(":") ? "ip6" : "ip"} daddr ${range} iifname "${name}" jump routed`,
+    ),
   );
   return `${removal}
 table ${CLUSTER_TABLE} {

@@ -1,5 +1,6 @@
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { ClusterFilterUpdater } from "./cluster-filter-updater.ts";
 import type { ClusterFilter, FirewallRules, FirewallSettings, OfferedPort } from "./contract/rules.ts";
@@ -26,8 +27,9 @@ async function start(stored: ClusterFilter | null = null) {
     isAdopted: true,
     hasTemplate: false,
     hasNft: true,
+    hasHelper: true,
     gateways: { routes: [], tunnels: [] } as PodGateways,
-    noted: [] as readonly OfferedPort[],
+    noted: [] as readonly OfferedPort[] | null,
     settings: undefined as FirewallSettings | undefined,
   };
   let notify = () => {};
@@ -43,7 +45,8 @@ async function start(stored: ClusterFilter | null = null) {
       podGateways: async () => node.gateways,
       clusterFilter: async () => node.filter,
       async filterCluster(filter) {
-        if (!node.hasNft) throw new Error("nft is missing");
+        if (!node.hasNft) throw new MeshError("FAILED_PRECONDITION", "nft is missing");
+        if (!node.hasHelper) throw new MeshError("UNAVAILABLE", "The root helper is down");
         node.filter = filter;
       },
       async removeClusterFilter() {
@@ -172,10 +175,26 @@ it.each([
 it("lets an offer open its port only once the filter is applied", async () => {
   const { change, clock, node } = await start();
   await change({ offered: [DB], hasNft: false });
-  expect(node.noted).toEqual([]);
+  expect(node.noted).toBeNull();
   node.hasNft = true;
   await clock.advance(60_000);
   expect(node.noted).toEqual([DB]);
+});
+
+it.each([
+  ["withdraws its confirmation once nftables fails", { hasNft: false }, null],
+  ["keeps its confirmation while only the root helper is down", { hasHelper: false }, [DB]],
+  [
+    "withdraws its confirmation if it has no filter and no root helper",
+    { hasHelper: false, filter: null },
+    null,
+  ],
+])("%s", async (_, fault, expected) => {
+  const { change, clock, node } = await start();
+  await change({ offered: [DB] });
+  await change(fault);
+  await clock.advance(3_600_000);
+  expect(node.noted).toEqual(expected);
 });
 
 it("reports a filter that cannot be applied, and keeps trying", async () => {

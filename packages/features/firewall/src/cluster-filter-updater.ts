@@ -8,6 +8,7 @@ import {
   SingleTimer,
   type Unsubscribe,
 } from "@pi-controller/runtime";
+import { MeshError } from "@pi-controller/schema";
 import type { ClusterFilter, OfferedPort } from "./contract/rules.ts";
 import type { FirewallClient } from "./root/index.ts";
 import { type ClusterPlace, clusterFilterFor, leftoverFilter } from "./rules.ts";
@@ -18,8 +19,12 @@ export interface OffersPort {
   /** False while further ports may be open, as when an offer has just been changed or withdrawn. */
   knowsOfferedPorts(): boolean;
   observeOffers(listener: () => void): Unsubscribe;
-  /** Says that these ports are filtered here, or open by an admin's wish. A new one leads nowhere until every node has said so. */
-  noteFiltered(ports: readonly OfferedPort[]): void;
+  /**
+   * Says that these ports are filtered here, or open by an admin's wish. A new one leads nowhere until every node has said so.
+   *
+   * @param ports null if this node cannot filter any, which closes those that are open
+   */
+  noteFiltered(ports: readonly OfferedPort[] | null): void;
 }
 
 export interface ClusterFilterComponents extends ReconcilerComponents {
@@ -94,7 +99,14 @@ export class ClusterFilterUpdater implements Service {
     }
     const lingering = stored === null || offers.knowsOfferedPorts() ? [] : stored.ports;
     const gateways = await this.#gatewaysOf(place, stored);
-    await this.#apply(clusterFilterFor(place, kept?.settings, { gateways, lingering }), stored);
+    try {
+      await this.#apply(clusterFilterFor(place, kept?.settings, { gateways, lingering }), stored);
+    } catch (error) {
+      // A stored filter stays in force while the root helper is away, but not if nftables itself fails.
+      const isRejected = error instanceof MeshError && error.code === "FAILED_PRECONDITION";
+      if (isRejected || stored === null) offers.noteFiltered(null);
+      throw error;
+    }
     offers.noteFiltered(place.offered ?? []);
     if (!this.#checks.isStopped) this.#nextCheck.ensure(FOLLOW_MS);
   }

@@ -33,7 +33,7 @@ export function clusterFilterFinding(nodes: KnownNodes, failure: string | null |
     key,
     severity: "critical",
     title: `${name} cannot filter its cluster's ports`,
-    text: `${asSentence(failure)} Other machines may be able to reach pods and offered Services, new nodes may not, and new offers wait.`,
+    text: `${asSentence(failure)} Other machines may be able to reach pods, new nodes may not, and offered Services may be closed.`,
     remedy: "The node keeps trying. Check that nftables is installed there, and that its root helper runs.",
     page: `nodes/${nodes.self}`,
     manual: "guides/firewall#what-is-open",

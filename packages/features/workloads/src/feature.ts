@@ -143,8 +143,8 @@ export interface ServiceOffers extends Feature {
   readonly offeredPorts: () => readonly OfferedPort[];
   /** False while further ports may be open, as when an offer has just been changed or withdrawn. */
   readonly knowsOfferedPorts: () => boolean;
-  /** For the firewall, whenever it has filtered these ports. A new port leads nowhere until every node has done so. */
-  readonly noteFiltered: (ports: readonly OfferedPort[]) => void;
+  /** For the firewall, whenever it has filtered these ports. A new port leads nowhere until every node has done so, and null closes all. */
+  readonly noteFiltered: (ports: readonly OfferedPort[] | null) => void;
   /** Calls back when the offered ports, or their callers, may have changed. */
   readonly observeOffers: (listener: () => void) => Unsubscribe;
 }

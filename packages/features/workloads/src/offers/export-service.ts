@@ -2,7 +2,7 @@
 import type { EndpointSlice, KubeNode, KubeService } from "@pi-controller/kube/objects";
 import { MAX_OFFERED_PORTS } from "../contract/index.ts";
 import type { ServicePort, ServiceSpec, SliceContent } from "./kube-types.ts";
-import { isFilteredOn, isReady } from "./node-addresses.ts";
+import { cannotFilter, isFilteredOn, isReady } from "./node-addresses.ts";
 import { keyOf, type Offer } from "./offer-store.ts";
 import { nameOf, type ObjectWriter, ownerOf, Refusal, shortHash, slicesOf } from "./owned-objects.ts";
 import type { ExportReport } from "./reports.ts";
@@ -63,17 +63,25 @@ export async function exportService(
   const hasSelector = source.spec.selector !== undefined;
   const mirrorName = { namespace, name: `${name.slice(0, 40)}-offer-${shortHash(keyOf(offer))}` };
   const before = objects.services.find(({ metadata }) => nameOf(metadata) === nameOf(mirrorName));
+  const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);
+  const readyNodes = objects.nodes.filter(isReady);
+  const withPeer = readyNodes.filter(({ metadata }) => peers.includes(metadata.name));
   const unfilteredOn = ({ nodePort = 0, protocol = "TCP" }: ServicePort): string[] =>
-    objects.nodes
-      .filter(
-        (node) =>
-          isReady(node) && peers.includes(node.metadata.name) && !isFilteredOn(node, nodePort, protocol),
-      )
-      .map(({ metadata }) => metadata.name);
+    withPeer.filter((node) => !isFilteredOn(node, nodePort, protocol)).map(({ metadata }) => metadata.name);
+  // A pod counts before it is ready, so that the port closes before it leads there.
+  const exposing = servingNodes(
+    readyNodes.filter((node) => !withPeer.includes(node)),
+    endpoints,
+    hasSelector,
+  );
+  const mayOpen = exposing.length === 0 && !withPeer.some(cannotFilter);
   // The writer replaces a Service that gains or loses its selector, and with it the node ports.
   const allocated = (before?.spec.selector !== undefined) === hasSelector ? (before?.spec.ports ?? []) : [];
   const open = allocated.filter(
-    (port) => port.nodePort !== undefined && (port.targetPort !== NOWHERE || unfilteredOn(port).length === 0),
+    (port) =>
+      mayOpen &&
+      port.nodePort !== undefined &&
+      (port.targetPort !== NOWHERE || unfilteredOn(port).length === 0),
   );
   let mirror: KubeService;
   try {
@@ -89,20 +97,13 @@ export async function exportService(
     throw error;
   }
 
-  const ready = slices
-    .flatMap(({ endpoints }) => endpoints ?? [])
-    .filter(({ conditions }) => conditions?.ready !== false);
-  const nodes = objects.nodes
-    .filter(isReady)
-    .map(({ metadata }) => metadata.name)
-    .filter((node) => ready.some(({ nodeName }) => !hasSelector || nodeName === node))
-    .sort()
-    .slice(0, MAX_SERVING_NODES);
+  const ready = endpoints.filter(({ conditions }) => conditions?.ready !== false);
+  const nodes = servingNodes(readyNodes, ready, hasSelector);
   const held = mirror.spec.ports?.filter(({ targetPort }) => targetPort === NOWHERE) ?? [];
   return {
     offer: keyOf(offer),
     version: offer.version,
-    problem: nodes.length > 0 ? null : `The Service ${what} has no ready ${hasSelector ? "pod" : "endpoint"}`,
+    problem: problemOf(`The Service ${what}`, { exposing, hasSelector, nodes }),
     ports: (mirror.spec.ports ?? []).flatMap(({ appProtocol, name, nodePort, port, protocol = "TCP" }) =>
       nodePort !== undefined && isSupported(protocol)
         ? [{ name, protocol, appProtocol, port, nodePort }]
@@ -114,6 +115,33 @@ export async function exportService(
       waitsFor: [...new Set(held.flatMap(unfilteredOn))].sort().slice(0, MAX_SERVING_NODES),
     }),
   };
+}
+
+/** The names of the nodes whose port leads to one of the endpoints. */
+function servingNodes(
+  nodes: readonly KubeNode[],
+  endpoints: NonNullable<EndpointSlice["endpoints"]>,
+  hasSelector: boolean,
+): string[] {
+  return nodes
+    .map(({ metadata }) => metadata.name)
+    .filter((node) => endpoints.some(({ nodeName }) => !hasSelector || nodeName === node))
+    .sort()
+    .slice(0, MAX_SERVING_NODES);
+}
+
+function problemOf(
+  subject: string,
+  {
+    exposing,
+    hasSelector,
+    nodes,
+  }: { exposing: readonly string[]; hasSelector: boolean; nodes: readonly string[] },
+): string | null {
+  const [exposed] = exposing;
+  if (exposed !== undefined)
+    return `${subject} would be open to all machines on ${exposed}. Add that node to the mesh and adopt it${hasSelector ? ", or keep the pods off it" : ""}`;
+  return nodes.length > 0 ? null : `${subject} has no ready ${hasSelector ? "pod" : "endpoint"}`;
 }
 
 function isAmong(

@@ -55,11 +55,44 @@ it("a Service that loses its selector waits for the filter of its new node ports
   expect(targetPorts()).toEqual(["awaits-filter", "awaits-filter"]);
 });
 
-it("an offer does not wait for a node without a peer, or for one that is not ready", async () => {
+it("an offer waits neither for a node that has no peer and no pod, nor for one that is not ready", async () => {
   const ready = (status: string) => ({ status: { conditions: [{ type: "Ready", status }] } });
   world.home.put("nodes", "/foreign", ready("True"));
   world.mesh.powerOff("h3");
   world.home.put("nodes", "/h3", ready("Unknown"));
   await world.offer();
   expect(targetPorts()).toEqual(["sql", 9_125]);
+});
+
+it("an open port leads nowhere for as long as a node cannot filter it", async () => {
+  await world.offer();
+  world.unfiltering.add("h3");
+  world.mesh.peer("h3").features.offers.noteFiltered(null);
+  await world.settle();
+  expect(targetPorts()).toEqual(["awaits-filter", "awaits-filter"]);
+  await filterOn("h3");
+  expect(targetPorts()).toEqual(["sql", 9_125]);
+});
+
+it("an open port stays open while a restarted peer has yet to confirm its filter", async () => {
+  await world.offer();
+  world.unfiltering.add("h3");
+  world.mesh.peer("h3").features.offers.noteFiltered([]);
+  await world.settle();
+  expect(targetPorts()).toEqual(["sql", 9_125]);
+});
+
+it.each([
+  ["a pod moves there", () => world.runDbOn("h2", "foreign")],
+  ["the Service has no selector", () => world.putDb({ selector: undefined })],
+])("a port leads nowhere if a node without a peer would serve it, because %s", async (_, change) => {
+  world.home.put("nodes", "/foreign", { status: { conditions: [{ type: "Ready", status: "True" }] } });
+  await world.offer();
+  change();
+  await world.settle();
+  expect(targetPorts()).toEqual(["awaits-filter", "awaits-filter"]);
+  expect(await world.status()).toMatchObject({
+    state: "failing",
+    message: expect.stringContaining("would be open to all machines on foreign"),
+  });
 });

@@ -20,6 +20,7 @@ const annotationSchema = z.object({
   id: nodeIdSchema,
   addresses: z.array(z.ipv4()),
   filtered: z.array(z.string()).optional(),
+  cannotFilter: z.boolean().optional(),
 });
 
 /** @param ranges in CIDR notation */
@@ -61,6 +62,11 @@ export function isFilteredOn({ metadata }: KubeNode, port: number, protocol: str
   );
 }
 
+/** Whether a node's peer has failed to filter. One that has merely restarted confirms nothing for a while, but keeps its filter. */
+export function cannotFilter({ metadata }: KubeNode): boolean {
+  return parseAnnotation(metadata.annotations?.[ANNOTATION])?.cannotFilter === true;
+}
+
 function parseAnnotation(text = "null"): z.infer<typeof annotationSchema> | undefined {
   try {
     return annotationSchema.safeParse(JSON.parse(text)).data;
@@ -77,7 +83,7 @@ export class NodeAnnotator implements Service {
   readonly #kube: Kube;
   readonly #writes: Reconciler;
   #checks: Timer | undefined;
-  #filtered: readonly string[] = [];
+  #filter: Pick<z.infer<typeof annotationSchema>, "cannotFilter" | "filtered"> = { filtered: [] };
   #written: { readonly text: string; readonly atMs: number } | undefined;
 
   constructor(components: OffersComponents, kubeName: string) {
@@ -105,8 +111,11 @@ export class NodeAnnotator implements Service {
     await this.#writes.settled();
   }
 
-  noteFiltered(ports: readonly OfferedPort[]): void {
-    this.#filtered = ports.map(({ port, protocol }) => `${port}/${protocol}`);
+  noteFiltered(ports: readonly OfferedPort[] | null): void {
+    this.#filter =
+      ports === null
+        ? { cannotFilter: true }
+        : { filtered: ports.map(({ port, protocol }) => `${port}/${protocol}`) };
     if (this.#checks !== undefined) this.#writes.trigger();
   }
 
@@ -114,7 +123,7 @@ export class NodeAnnotator implements Service {
     const { clock, clusters, machine, nodes } = this.#components;
     const { networks } = clusters.reserved();
     const addresses = machine.addresses().filter((address) => !isInRanges(address, networks));
-    const text = JSON.stringify({ id: nodes.self, addresses, filtered: this.#filtered });
+    const text = JSON.stringify({ id: nodes.self, addresses, ...this.#filter });
     if (this.#written?.text === text && clock.monotonic() - this.#written.atMs < REWRITE_MS) return;
     await this.#kube.merge(`/api/v1/nodes/${this.#kubeName}`, {
       metadata: { annotations: { [ANNOTATION]: text } },

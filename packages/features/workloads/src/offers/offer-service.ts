@@ -69,7 +69,7 @@ export class OfferService implements Service {
     });
   }
 
-  noteFiltered(ports: readonly OfferedPort[]): void {
+  noteFiltered(ports: readonly OfferedPort[] | null): void {
     this.#running?.annotator.noteFiltered(ports);
   }
 

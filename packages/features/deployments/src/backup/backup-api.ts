@@ -108,9 +108,14 @@ export class BackupApi {
     return policy;
   }
 
-  async find({ id, key, target }: z.output<typeof findDataBackups.input>): Promise<DataBackups> {
+  async find({
+    id,
+    key: formerKey,
+    kitKey: key = formerKey,
+    target,
+  }: z.output<typeof findDataBackups.input>): Promise<DataBackups> {
     if (key === undefined)
-      throw fieldError("Cannot look for backups: key", "key", "enter it, or your password");
+      throw fieldError("Cannot look for backups: kitKey", "kitKey", "enter it, or your password");
     const dataSets = this.#withData(id);
     const repositories = await this.#components.repositories.load();
     const outcomes = await Promise.allSettled(

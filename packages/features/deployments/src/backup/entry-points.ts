@@ -53,7 +53,7 @@ export function backupEntryPoints(
           ? (await load()).api.find(input)
           : calls.call(
               findDataBackups,
-              { ...input, key: await repositories.keyOfPassword(password, call) },
+              { ...input, kitKey: await repositories.keyOfPassword(password, call) },
               call,
             ),
       ),

@@ -33,7 +33,7 @@ export const backupCommands = [
     ],
     note: noteOf,
   }),
-  command(findDataBackups, { example: "hello kitchen KEY", positional: ["key"] }),
+  command(findDataBackups, { example: "hello kitchen --kit-key", positional: ["key"] }),
   command(restoreData, { name: "apps restore", example: "kuma", positional: ["node"] }),
   command(setDataBackupPolicy, { example: "kuma --every 6h --keep 28" }),
 ];

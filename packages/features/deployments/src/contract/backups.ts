@@ -7,7 +7,9 @@ const policyFields = {
   enabled: z.boolean().describe("Whether backups are made"),
   keeper: nodeIdSchema
     .nullable()
-    .describe("The node that stores the backups; null for the mesh's backup target, or else any other node"),
+    .describe(
+      "The node that stores the backups; null for the mesh's backup target, or else the oldest other node",
+    ),
   target: z
     .string()
     .min(1)
@@ -124,6 +126,8 @@ export const setDataBackupPolicy = procedure({
   http: { method: "PATCH", path: `${path}/backup-policy` },
 });
 
+const kitKey = z.string().min(1).max(4_096).optional();
+
 export const findDataBackups = procedure({
   name: "deployments.find-backups",
   summary: "Find a cluster app's backups with the emergency kit, after their keeper was lost",
@@ -131,8 +135,11 @@ export const findDataBackups = procedure({
     id,
     node: nodeIdSchema.describe("The node that has the backups' folder, or the target's credentials"),
     target: policyFields.target.unwrap().optional().describe("The id of the backup target to look in"),
-    key: z.string().min(1).max(4_096).optional().describe("The emergency kit's key"),
-    password: passwordSchema.optional().describe("Your password, instead of `key`, if the mesh had no kit"),
+    kitKey: kitKey.describe("The emergency kit's key"),
+    key: kitKey.describe("The former name of `kitKey`. As an argument, it stays in the shell's history"),
+    password: passwordSchema
+      .optional()
+      .describe("Your password, instead of `kitKey`, if the mesh had no kit"),
   }),
   output: dataBackupsSchema,
   right: DATA_RIGHT,

@@ -44,6 +44,7 @@ describe("pictl", () => {
   it.each([
     ["clusters kubeconfig home", "", "600"],
     ["backups create-kit", "", "600"],
+    ["apps download wiki 4f2a9c1e project/.env", "", "600"],
     ["clusters kubeconfig home", "an earlier line of a log", "644"],
     ["clusters list", "", "644"],
   ])("%s into a file that has %j leaves it with mode %s", async (typed, content, mode) => {

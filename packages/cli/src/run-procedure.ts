@@ -70,7 +70,10 @@ export async function runProcedure(
   if (isWatching && procedure.effect !== "read")
     throw new UsageError("--watch only works with read-only commands");
   if (isWatching && format === "csv") throw new UsageError("-o csv does not work with --watch");
-  if (procedure.isSecret === true || procedure.idempotency === "none") terminal.keepOutputPrivate?.();
+  // Such a download may be a backup, or a secret file from one.
+  const isOpaqueFile = procedure.mediaType === "application/octet-stream";
+  if (procedure.isSecret === true || procedure.idempotency === "none" || isOpaqueFile)
+    terminal.keepOutputPrivate?.();
   const staysOnNode = optionsOf(procedure.name).waitFor !== undefined;
   const mesh = new MeshSession(env, line.common.context, {
     insists: procedure.turnsOff !== undefined,

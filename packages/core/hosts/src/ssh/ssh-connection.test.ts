@@ -32,7 +32,7 @@ describe("SshConnection.open", () => {
     RSA: ssh.utils.generateKeyPairSync("rsa", { bits: 2048 }),
   };
   const fingerprintOf = (key: { public: string }) =>
-    `SHA256:${hash("sha256", Buffer.from(key.public.split(" ")[1], "base64"), "base64").replace(/=+$/, "")}`;
+    `SHA256:${hash("sha256", Buffer.from(key.public.split(" ")[1] ?? "", "base64"), "base64").replace(/=+$/, "")}`;
 
   async function openWith(fingerprint: string, onLogin = () => {}) {
     const hostKeys = Object.values(keys).map((key) => key.private);

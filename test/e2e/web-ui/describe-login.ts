@@ -3,7 +3,7 @@ import type { Page } from "playwright-core";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../../capabilities.ts";
 import { addUser, type Person } from "../../support/acts.ts";
-import { expectFits, logInOn, openLoggedIn, openPage } from "../../support/browser.ts";
+import { expectFits, logInOn, onPhone, openLoggedIn, openPage } from "../../support/browser.ts";
 import { Cleanup } from "../../support/peer-process.ts";
 import { appCode } from "../../support/second-factor.ts";
 import type { OneNodeUi } from "./shared.ts";
@@ -58,10 +58,20 @@ async function enterPassword(page: Page, { password, userName }: Person): Promis
   await press(page, "Log in");
 }
 
+async function expectDialogFitsPhone(page: Page): Promise<void> {
+  const before = page.viewportSize() ?? onPhone;
+  await page.setViewportSize(onPhone);
+  const overflows =
+    "[...document.querySelectorAll('dialog')].some((each) => each.scrollHeight > each.clientHeight)";
+  expect(await page.evaluate(overflows), "the dialog scrolls").toBe(false);
+  await page.setViewportSize(before);
+}
+
 /** Fills in the set-up form that is shown. @returns the key */
 async function setUpSecondFactor(page: Page, { password }: Person, step: string): Promise<string> {
   const secret = (await page.locator(".totp-key code").innerText()).replaceAll(" ", "");
   await expectFits(page, `${step}-key`);
+  await expectDialogFitsPhone(page);
   await type(page, "Your password", password);
   await type(page, "Code from the app", appCode(secret));
   await press(page, "Turn on");

@@ -143,7 +143,7 @@ function describeNavigation(ui: () => TwoNodeUi): void {
       const { page } = await openAsAdmin(cleanup, browser, first);
       await page.getByText("2 of 2 up").waitFor();
       expect(await entriesInSight(page)).toBe(
-        "Mesh, Overview, Nodes, Operations, Events, Administration, Pins, Clusters, Programs, Home, Manual",
+        "Overview, Nodes, Operations, Administration, Pins, Clusters, Programs, Home, Manual",
       );
       await page.getByText("Jobs, apps, flags and locks").waitFor();
       await page.getByLabel("More in Programs").click();

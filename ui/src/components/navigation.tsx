@@ -13,7 +13,7 @@ const MAX_UNFOLDED = 6;
 
 /**
  * The pages that the user may open, by area: a sidebar on wide screens, and a menu on narrow ones. An area's title opens its first
- * page. Below it are the pages in use, and the others unfold.
+ * page, except that of the mesh, whose main pages are always in sight. Below it are the pages in use, and the others unfold.
  */
 export function Navigation({ current }: { readonly current: Page | undefined }) {
   const { rules } = usePrincipal();
@@ -43,7 +43,7 @@ export function Navigation({ current }: { readonly current: Page | undefined }) 
     return (
       <div key={id} class="page-area">
         <p>
-          {link(first, title)} <small>{purpose}</small>
+          {isMesh ? <b>{title}</b> : link(first, title)} <small>{purpose}</small>
         </p>
         {below.filter(isInSight).map((page) => link(page))}
         {folded.length > 0 && (

@@ -10,6 +10,7 @@ export const feature: UiFeature = {
     title: "Events",
     manual: "reference/events",
     area: "mesh",
+    isAdministration: true,
     order: 30,
     needs: { verb: "list", resource: "events" },
     routes: [{ path: "events", render: () => <EventsPage /> }],

@@ -10,7 +10,6 @@ export const feature: UiFeature = {
     title: "Jobs",
     manual: "guides/jobs",
     area: "programs",
-    feature: "jobs",
     order: 10,
     needs: { verb: "list", resource: "jobs" },
     routes: [

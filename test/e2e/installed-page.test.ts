@@ -234,14 +234,18 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
         await home.kill("SIGKILL");
         await banner().getByText("This is the mesh as pi-b sees it").waitFor();
         await page.reload();
+        const row = (region: string, hasText: RegExp) =>
+          page.getByRole("region", { name: region }).getByRole("listitem").filter({ hasText });
+        await row("Nodes", /pi-a.*down.*seen .* ago/).waitFor();
+        await row("Nodes", /pi-b.*°C/).waitFor();
         await page
-          .getByRole("listitem")
-          .filter({ hasText: /pi-a.*offline/i })
+          .getByRole("region", { name: "Nodes" })
+          .getByText(/^[\d.]+\sms$/)
           .waitFor();
-        await page
-          .getByRole("listitem")
-          .filter({ hasText: /pi-b.*°C/ })
-          .waitFor();
+        // Only the pin's own node knows its level.
+        await row("Pins", /GPIO27 on pi-c(low|high)/).waitFor();
+        await page.getByRole("region", { name: "Operations" }).getByText("None yet").waitFor();
+        await page.getByRole("region", { name: "Clusters" }).getByText("None yet").waitFor();
         await expectFits(page, "standby-overview");
         await expectAccessible(page, "the overview through another node");
         await restartHome();

@@ -39,10 +39,18 @@ export function useIdentity(): Identity {
 /** Checks whether the user has a right. */
 export type May = (verb: Access["verb"], resource: Access["resource"], name?: string) => boolean;
 
-export function useMay(): May {
+/** Overrides the login's rules where the page works through another node, and may have no login. */
+export const RulesContext = createContext<readonly Rule[] | null>(null);
+
+/** The user's rules; none without a login. */
+export function useRules(): readonly Rule[] {
   const principal = useIdentity().principal.value;
-  return (verb, resource, name) =>
-    principal !== null && rulesAllow(principal.rules, accessOf(verb, resource, name));
+  return useContext(RulesContext) ?? principal?.rules ?? [];
+}
+
+export function useMay(): May {
+  const rules = useRules();
+  return (verb, resource, name) => rulesAllow(rules, accessOf(verb, resource, name));
 }
 
 /** Like `useMay`, for actions that also need the mesh authority, which the user's password unseals. */
@@ -87,6 +95,6 @@ export function mayWithPins(rules: readonly Rule[], verb: Verb, namespace?: stri
 
 /** Returns a function that checks the user's rights for pins. */
 export function usePinRights(): (verb: Verb, namespace?: string) => boolean {
-  const principal = useIdentity().principal.value;
-  return (verb, namespace) => principal !== null && mayWithPins(principal.rules, verb, namespace);
+  const rules = useRules();
+  return (verb, namespace) => mayWithPins(rules, verb, namespace);
 }

@@ -1,5 +1,6 @@
 import { FAILOVER_ENDED_FIELD } from "@pi-controller/access/contract";
 import type { Client } from "@pi-controller/client";
+import { listNodes } from "@pi-controller/client/routes";
 import { type Device, listDevices, pendingOn, setDevice } from "@pi-controller/devices/contract";
 import { MeshError } from "@pi-controller/schema";
 import { signal } from "@preact/signals";
@@ -8,8 +9,8 @@ import type { Command } from "../devices/live/device-store.ts";
 import type { PageClock, Visibility } from "../time/page-clock.ts";
 
 interface Components {
-  /** Also lists the sensors that stand for the nodes. */
-  readonly withNodes?: boolean;
+  /** Only checks that the node answers, because listing the devices would cost their nodes something. */
+  readonly withoutDevices?: boolean;
   /** A client that presents the failover pass to that node. */
   readonly connect: (node: OtherPeer) => Pick<Client, "call">;
   readonly clock: Pick<PageClock, "monotonic" | "setTimer">;
@@ -126,12 +127,13 @@ export class Failover {
   }
 
   async #ask(node: OtherPeer, signal: AbortSignal): Promise<Link> {
-    const { clock, connect } = this.#components;
+    const { clock, connect, withoutDevices } = this.#components;
     const client = connect(node);
     try {
-      const filter = this.#components.withNodes ? { includeNodes: true } : {};
-      const { items } = await client.call(listDevices, filter, { signal, timeoutMs: TIMEOUT_MS });
-      return { node, client, devices: items };
+      const call = { signal, timeoutMs: TIMEOUT_MS };
+      if (!withoutDevices) return { node, client, devices: (await client.call(listDevices, {}, call)).items };
+      await client.call(listNodes, { limit: 1 }, call);
+      return { node, client, devices: [] };
     } catch (error) {
       if (isRefusal(error) && !hasSessionEnded(error))
         this.#pausedUntil.set(node.id, clock.monotonic() + AFTER_REFUSAL_MS);

@@ -28,7 +28,7 @@ export const snapshotSchema = z.object({
   /** The node on which the user is logged in. */
   home: z.object({ id: z.string(), name: z.string() }),
   userId: z.string().nullable(),
-  /** They only decide which controls are shown. */
+  /** They only decide which controls and panels are shown. */
   rules: z.array(ruleSchema),
   /** The nodes to try, by the origins of their APIs. */
   others: z.array(z.object({ id: z.string(), name: z.string(), url: z.string() })),
@@ -56,7 +56,17 @@ export function roomsOf(devices: readonly Device[]): OldRoom[] {
   }));
 }
 
-const CONTROLLED: readonly string[] = ["*", "device-controls", "gpio-stops"];
+/** The resources whose rules decide what the standby page shows. */
+const SHOWN = new Set([
+  "*",
+  "clusters",
+  "device-controls",
+  "gpio",
+  "gpio-stops",
+  "nodes",
+  "operations",
+  "topology",
+]);
 
 /** @param page the current URL, which decides between a node's addresses */
 export function loginOf(
@@ -71,7 +81,7 @@ export function loginOf(
   return {
     home: { id: node, name: nodeName },
     userId,
-    rules: rules.filter(({ resources }) => resources.some((resource) => CONTROLLED.includes(resource))),
+    rules: rules.filter(({ resources }) => resources.some((resource) => SHOWN.has(resource))),
     // Always TLS, because the certificate is what proves that a member has the address.
     others: linksTo(candidates, page).map((other) => ({
       ...other,

@@ -50,11 +50,7 @@ interface LiveProperties {
 }
 
 export function LiveTiles(shared: LiveProperties) {
-  const nodes = shared.devices.filter(({ isNode }) => isNode === true);
-  const rooms = [
-    ...byRoom(nodes).map(({ devices }) => ({ name: "Nodes", devices })),
-    ...byRoom(foldParts(shared.devices.filter(({ isNode }) => isNode !== true))),
-  ];
+  const rooms = byRoom(foldParts(shared.devices));
   return (
     <div class="device-rooms">
       {rooms.map((room) => (

@@ -16,6 +16,7 @@ import type { Memory } from "./memory.ts";
 import { type Outage, outageOf, reactionTo } from "./outage.ts";
 import { tokenFor } from "./pass.ts";
 import { roomsOf, type Snapshot } from "./snapshot.ts";
+import { StandbyOverview } from "./standby-overview.tsx";
 import { StandbyBanner, StandbyStopButton, StandbyStopDialog } from "./standby-parts.tsx";
 import { LiveTiles, OldTiles } from "./standby-tiles.tsx";
 import { deviceSource } from "./state.ts";
@@ -36,7 +37,10 @@ export function Standby({ identity, memory }: Properties) {
   const outage = outageOf(identity.status.value, deviceSource.value?.session.lost.value === true);
   const showsTiles = ["/", HOME, OVERVIEW, `/${DEVICES_PATH}`].includes(path.value);
   // Before the node has answered, only the last visit tells which page is the start page.
-  const isOverview = shownPath.value === OVERVIEW && (path.value !== "/" || lastStartPage() === OVERVIEW);
+  const isOverview =
+    shownPath.value === OVERVIEW &&
+    (path.value !== "/" || lastStartPage() === OVERVIEW) &&
+    rulesAllow(snapshot?.rules ?? [], { verb: "list", resource: "nodes" });
   const isActive = snapshot !== null && outage !== null && showsTiles;
   return (
     <>
@@ -89,7 +93,11 @@ interface PageProperties extends OutageProperties {
 
 function StandbyPage({ failsOver, identity, isOverview, memory, onLogin, outage, snapshot }: PageProperties) {
   const failover = useMemo(
-    () => createFailover(memory, snapshot, { nodeHere: identity.status.peek()?.node, withNodes: isOverview }),
+    () =>
+      createFailover(memory, snapshot, {
+        nodeHere: identity.status.peek()?.node,
+        withoutDevices: isOverview,
+      }),
     [],
   );
   useEffect(() => (failsOver ? failover.start() : undefined), [failsOver]);
@@ -126,9 +134,15 @@ function StandbyPage({ failsOver, identity, isOverview, memory, onLogin, outage,
           step={!failsOver ? "connecting" : failover.hasFailed.value ? "failed" : "searching"}
           onLogin={outage === "taken-over" ? onLogin : undefined}
         />
-        {link === null ? (
-          <OldTiles snapshot={snapshot} />
-        ) : (
+        {link === null && <OldTiles snapshot={snapshot} />}
+        {link !== null && isOverview && (
+          <StandbyOverview
+            key={link.node.id}
+            client={connect(memory, snapshot, link.node)}
+            {...{ identity, snapshot }}
+          />
+        )}
+        {link !== null && !isOverview && (
           <LiveTiles devices={link.devices} rules={snapshot.rules} failover={failover} />
         )}
       </main>
@@ -139,40 +153,27 @@ function StandbyPage({ failsOver, identity, isOverview, memory, onLogin, outage,
 interface FailoverOptions {
   /** The node that last answered at the page's own address. */
   readonly nodeHere: string | undefined;
-  readonly withNodes: boolean;
+  readonly withoutDevices: boolean;
 }
 
 function createFailover(
   memory: Memory,
   snapshot: Snapshot,
-  { nodeHere, withNodes }: FailoverOptions,
+  { nodeHere, withoutDevices }: FailoverOptions,
 ): Failover {
   const nodes = snapshot.others.map((node) => (node.id === nodeHere ? { ...node, url: ownUrl } : node));
-  const connect = ({ id, url }: OtherPeer): CoreClient =>
-    createCoreClient({
-      baseUrl: url,
-      credentials: {
-        async bearer() {
-          const pass = await memory.pass();
-          if (pass === undefined)
-            throw new MeshError("PERMISSION_DENIED", "This login works on one node only");
-          return tokenFor(pass, id, browserClock.now() + snapshot.clockOffsetMs);
-        },
-      },
-      fetch: (input, init) => fetch(input, { ...init, credentials: "omit" }),
-    });
   return new Failover(
     {
-      connect,
-      withNodes,
+      connect: (node) => connect(memory, snapshot, node),
+      withoutDevices,
       clock: browserClock,
       visibility: tabVisibility,
       onDevices(devices) {
         // Nothing is recorded after a logout.
-        if (memory.snapshot.peek() === null) return;
+        if (withoutDevices || memory.snapshot.peek() === null) return;
         memory.record({
           ...snapshot,
-          rooms: roomsOf(devices.filter(({ isNode }) => isNode !== true)),
+          rooms: roomsOf(devices),
           currentAtMs: browserClock.now(),
         });
       },
@@ -180,4 +181,19 @@ function createFailover(
     },
     nodes,
   );
+}
+
+/** A client that presents the failover pass to a node. */
+function connect(memory: Memory, snapshot: Snapshot, { id, url }: OtherPeer): CoreClient {
+  return createCoreClient({
+    baseUrl: url,
+    credentials: {
+      async bearer() {
+        const pass = await memory.pass();
+        if (pass === undefined) throw new MeshError("PERMISSION_DENIED", "This login works on one node only");
+        return tokenFor(pass, id, browserClock.now() + snapshot.clockOffsetMs);
+      },
+    },
+    fetch: (input, init) => fetch(input, { ...init, credentials: "omit" }),
+  });
 }

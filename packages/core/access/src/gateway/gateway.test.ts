@@ -131,7 +131,7 @@ describe("authorization", () => {
     ["run pictl login", { via: "unix-group" }],
     ["not jobs", { via: "job" }],
     ["used for emergency stops", only("gpio-stops")],
-    ["used for devices and emergency stops", only("gpio-stops", "devices")],
+    ["used for the overview, devices and emergency stops", only("gpio-stops", "devices")],
   ])("keeps a restricted credential from a user's own procedures: %s", (text, principal) => {
     expect(attempt({ ...principal, rulesOnly: true }, { right: "authenticated" })).toThrow(
       refusal("PERMISSION_DENIED", text),

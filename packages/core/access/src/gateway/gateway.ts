@@ -197,7 +197,7 @@ export class Gateway implements Service {
       if (principal.via === "tablet")
         throw new MeshError("PERMISSION_DENIED", "A wall tablet can only use its view");
       const mayDoMore = principal.rules.some(({ resources }) => !resources.includes("gpio-stops"));
-      const uses = mayDoMore ? "devices and emergency stops" : "emergency stops";
+      const uses = mayDoMore ? "the overview, devices and emergency stops" : "emergency stops";
       throw new MeshError("PERMISSION_DENIED", `This token can only be used for ${uses}`);
     }
     const refusal = (access: Access) => this.#components.security.authorize(principal, access);

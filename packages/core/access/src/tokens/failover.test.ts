@@ -71,7 +71,7 @@ describe("a failover pass", () => {
     await expect(member(ENTRY).authenticate(await tokenFor(ENTRY.node))).rejects.toMatchObject(ENDED);
   });
 
-  it("allows only operating devices and the emergency stop", async () => {
+  it("allows only operating devices, the emergency stop and reading the overview", async () => {
     const { tokenFor } = await openPage();
     expect(await member(ENTRY).authenticate(await tokenFor(ENTRY.node))).toMatchObject({
       userName: "ada",
@@ -80,6 +80,8 @@ describe("a failover pass", () => {
         { verbs: ["list"], resources: ["devices"] },
         { verbs: ["update"], resources: ["device-controls"] },
         { verbs: ["create"], resources: ["gpio-stops"] },
+        { verbs: ["list"], resources: ["clusters", "gpio", "nodes", "operations"] },
+        { verbs: ["get"], resources: ["clusters", "topology"] },
       ],
     });
   });

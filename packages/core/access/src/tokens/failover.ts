@@ -30,11 +30,13 @@ export interface FailoverComponents extends JwtSourceComponents {
 
 const failoverPass: UserJwtKind = { type: "pi-failover+jwt", lifetimeMs: 30 * 86_400_000 };
 
-/** What the tiles and the emergency stop need. */
+/** What the tiles, the emergency stop and the overview need. Listing clusters asks their servers, which takes `get`. */
 const SCOPE: readonly Rule[] = [
   { verbs: ["list"], resources: ["devices"] },
   { verbs: ["update"], resources: ["device-controls"] },
   { verbs: ["create"], resources: ["gpio-stops"] },
+  { verbs: ["list"], resources: ["clusters", "gpio", "nodes", "operations"] },
+  { verbs: ["get"], resources: ["clusters", "topology"] },
 ];
 
 /** How far a proof's time may be from this node's, in either direction. The page can only estimate the mesh's time. */
@@ -43,7 +45,7 @@ const COORDINATE_BYTES = 32;
 const UNCOMPRESSED_POINT = 4;
 
 /**
- * Lets a page operate devices through other nodes while its own is down. A pass names a key that cannot be exported from the
+ * Lets a page show the mesh and operate devices through other nodes while its own is down. A pass names a key that cannot be exported from the
  * browser, and counts only together with a fresh proof that this key has signed for one node.
  */
 export class FailoverPasses {

@@ -90,7 +90,7 @@ export const listOperations = procedure({
   }),
   output: operationPageSchema,
   right: { verb: "list", resource: "operations" },
-  http: { method: "GET", path: operations },
+  http: { method: "GET", path: operations, fromOtherNodes: true },
 });
 
 export const getOperation = procedure({

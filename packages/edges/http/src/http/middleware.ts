@@ -142,9 +142,9 @@ function trafficOf(ctx: Context): Traffic {
 const REMEMBERED_S = 600;
 
 /**
- * Enables CORS for the few routes that allow it, so that a page whose node is down can use devices and stop outputs through
- * another node. Any origin is accepted: only a bearer token counts, which a browser never adds by itself, and responses are
- * shared only with requests that carry no cookie.
+ * Enables CORS for the few routes that allow it, so that a page whose node is down can show the mesh, use devices and stop outputs
+ * through another node. Any origin is accepted: only a bearer token counts, which a browser never adds by itself, and responses
+ * are shared only with requests that carry no cookie.
  */
 export function allowOtherNodes(requestFilter: RequestFilter, findRoute: FindRoute): Middleware {
   return async (ctx, next) => {

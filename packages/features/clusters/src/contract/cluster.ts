@@ -298,7 +298,7 @@ export const listClusters = procedure({
   input: z.strictObject({}),
   output: clusterListSchema,
   right: { verb: "list", resource: "clusters" },
-  http: { method: "GET", path: clusters },
+  http: { method: "GET", path: clusters, fromOtherNodes: true },
 });
 
 export const getCluster = procedure({

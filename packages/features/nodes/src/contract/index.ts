@@ -36,7 +36,7 @@ export const listNodes = procedure({
   returns: "One page of nodes",
   right: { verb: "list", resource: "nodes" },
   errors: [],
-  http: { method: "GET", path: nodes },
+  http: { method: "GET", path: nodes, fromOtherNodes: true },
 });
 
 export const registerNode = procedure({

@@ -43,7 +43,7 @@ export const listReservations = procedure({
   returns: "One page of reservations",
   right: pinRight("list"),
   errors: [],
-  http: { method: "GET", path: pins },
+  http: { method: "GET", path: pins, fromOtherNodes: true },
 });
 
 export const reservePin = procedure({

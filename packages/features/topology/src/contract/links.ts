@@ -57,7 +57,7 @@ export const getLinks = procedure({
   input: z.strictObject({ node: nodeIdSchema.optional().describe("Only this node and its links") }),
   output: linkMapSchema,
   right: mayGetTopology,
-  http: { method: "GET", path: "/api/v2/topology/links" },
+  http: { method: "GET", path: "/api/v2/topology/links", fromOtherNodes: true },
 });
 
 const pairShape = {

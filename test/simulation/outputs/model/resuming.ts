@@ -49,8 +49,12 @@ export function recallRun(
   either: Either,
 ): Judgement["parts"] {
   const { onCard = [], run } = rule;
-  if (onCard.includes("wasFalse") || onCard.includes("trigger")) recallOnset(run, old);
-  if (onCard.includes("trigger")) {
+  // Within one boot, the output guard may still have what the rule has not written to the card.
+  const mayAskGuard = old.outage?.bootId === state.bootId;
+  const hasValue = rule.spec.when !== undefined && (old.reading ?? old.resumed) !== undefined;
+  const hasTrigger = onCard.includes("trigger") || (mayAskGuard && hasValue && either());
+  if (onCard.includes("wasFalse") || hasTrigger) recallOnset(run, old);
+  if (hasTrigger) {
     const value = old.reading?.value ?? old.resumed?.value;
     // A firing that was still waiting for its `if` is not done.
     const isOpen = old.isDeferred && old.restores === undefined && either();
@@ -68,9 +72,7 @@ export function recallRun(
     const held = rule.isBlocking ? heldParts(rule.spec.while ?? {}, true) : [];
     return resumedParts(state, rule, old).map((part, index) => ({ ...part, ...held[index] }));
   }
-  // Within one boot, the output guard may still have what the rule has not written to the card.
-  const isRecalled =
-    onCard.includes("parts") || (old.outage?.bootId === state.bootId && dependsOnPast(rule.spec) && either());
+  const isRecalled = onCard.includes("parts") || (mayAskGuard && dependsOnPast(rule.spec) && either());
   const parts = isRecalled ? old.judgement?.parts : undefined;
   return (parts ?? []).map(({ hasHeld }) => ({ hasHeld, wasFalse: false }));
 }

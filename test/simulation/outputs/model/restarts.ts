@@ -1,7 +1,7 @@
 // "After a restart" in docs/reference/devices.md, and "Old cards" in docs/guides/cards.md.
 
 import { isDeepStrictEqual } from "node:util";
-import { endAlarmProcess } from "./alarms.ts";
+import { editAlarm, endAlarmProcess } from "./alarms.ts";
 import { noteLastTarget, startClimate } from "./climate.ts";
 import { endCommands, issue, noteEffects, thermostatOf } from "./commands.ts";
 import { readyCovers } from "./covers.ts";
@@ -121,6 +121,8 @@ function takeOver(state: NodeState, wasStopped: boolean, either: Either): void {
   if (climate?.wasBlind === true && climate.feed.input === "awaited" && isKept(climate.settings.output))
     loseFeed(climate.feed);
   state.isHandingOver = false;
+  // An edit during the start takes effect with the rules.
+  if ((state.alarm.editedAtMs ?? -Infinity) >= state.startedAtMs) editAlarm(state);
   reviewRules(state, either);
   checkTimes(state, either);
   forgetRules(state);

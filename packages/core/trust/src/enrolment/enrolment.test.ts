@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { newSetupCode, parseJoinToken } from "../crypto/index.ts";
 import { actingAs, EnrolmentFixture, password } from "../testing/enrolment.ts";
 import { type TestMesh, testMesh } from "../testing/mesh.ts";
@@ -130,6 +130,18 @@ describe("a node with a join token", () => {
     return { made, secret };
   }
 
+  it("is announced under the name that it has got in the roster", async () => {
+    const emit = vi.fn<(type: string, event: object) => void>();
+    let name = "new";
+    const enterNode = async () => void (name = "new-x7k2p");
+    const member = await fixture.member(mesh, { enterNode, events: { emit }, nameOf: () => name });
+    const { secret } = await tokenOf(member);
+    const pending = await fixture.pending("new", { joinToken: secret });
+    fixture.announce(pending, secret.id);
+    await fixture.until(pending.unclaimed.enrolled);
+    expect(emit.mock.calls).toMatchObject([["security.node.admitted", { data: { name: "new-x7k2p" } }]]);
+  });
+
   it("is admitted automatically, and counts as one use of the token", async () => {
     const member = await fixture.member(mesh);
     const { made, secret } = await tokenOf(member);
@@ -159,15 +171,16 @@ describe("a node with a join token", () => {
 
   it("waits its turn if many are plugged in at once", async () => {
     const entering = Promise.withResolvers<void>();
-    const member = await fixture.member(mesh, { enterNode: () => entering.promise });
+    const enterNode = vi.fn<() => Promise<void>>(() => entering.promise);
+    const member = await fixture.member(mesh, { enterNode });
     const { secret } = await tokenOf(member, 5);
     const nodes = await Promise.all(
       [1, 2, 3, 4, 5].map((n) => fixture.pending(`new-${n}`, { joinToken: secret })),
     );
     for (const node of nodes) fixture.announce(node, secret.id);
-    await fixture.until(expect.poll(() => member.events.length).toBeGreaterThanOrEqual(2));
+    await fixture.until(expect.poll(() => enterNode.mock.calls.length).toBeGreaterThanOrEqual(2));
     await fixture.clock.advance(4_000);
-    expect(member.events).toHaveLength(2);
+    expect(enterNode).toHaveBeenCalledTimes(2);
     entering.resolve();
     await fixture.until(Promise.all(nodes.map(({ unclaimed }) => unclaimed.enrolled)));
     expect(member.events).toHaveLength(5);

@@ -17,7 +17,7 @@ import type { Conversation } from "../protocol/transcript.ts";
 import type { Contact, Contacts } from "./contacts.ts";
 import { admit } from "./exchange.ts";
 import type { PendingList } from "./pending-list.ts";
-import type { EnrolmentComponents } from "./types.ts";
+import type { EnrolmentComponents, NodeWish } from "./types.ts";
 
 /** The components that approval and joining by token share. */
 export interface AdmitterComponents extends EnrolmentComponents {
@@ -33,6 +33,28 @@ export interface AdmissionInput {
   entry(): Envelope;
   /** Signs the mesh secret for the node: the authority, or this node as its sponsor. */
   readonly signer: SigningKey;
+}
+
+/** Adds a member to the roster, and announces a new one under the name that it has got there, which may have a suffix. */
+export async function enterAndAnnounce(
+  { enterNode, events, nameOf }: EnrolmentComponents,
+  node: NodeId,
+  wish: NodeWish,
+  news:
+    | { readonly by: string; readonly joinToken: string | null; readonly correlationId?: string }
+    | undefined,
+): Promise<void> {
+  let name = wish.name ?? wish.ownName;
+  try {
+    await enterNode(node, wish);
+    name = nameOf(node);
+  } finally {
+    // The node is a member even if the roster has failed, and a second attempt would not find it new.
+    if (news !== undefined) {
+      const { correlationId, ...data } = news;
+      events.emit("security.node.admitted", { node, data: { name, ...data }, correlationId });
+    }
+  }
 }
 
 export type Admission = ReturnType<typeof createAdmission>;

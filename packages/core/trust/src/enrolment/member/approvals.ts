@@ -10,7 +10,7 @@ import { fingerprintOf, parseSetupCode } from "../../crypto/index.ts";
 import type { ActingUser } from "../../keys.ts";
 import { type AuthorityKey, withAuthority } from "../../keys.ts";
 import { codeError, SETUP_CODE_FORM } from "../protocol/messages.ts";
-import type { AdmitterComponents } from "./admission.ts";
+import { type AdmitterComponents, enterAndAnnounce } from "./admission.ts";
 import type { Contact } from "./contacts.ts";
 import { greet, proveCode } from "./exchange.ts";
 
@@ -26,7 +26,7 @@ export async function approve(
   approval: Approval | LoginApproval,
   acting: ActingUser,
 ): Promise<PendingNode> {
-  const { admission, clock, contacts, enterNode, events, keyring, nameOf, pending, trust } = components;
+  const { admission, clock, contacts, keyring, nameOf, pending, trust } = components;
   const { labels, name, password } = approval;
   const codeOf = codeSource(clock, approval);
   const found = pending.get(node) ?? interrupted(components, node);
@@ -41,11 +41,10 @@ export async function approve(
     const admittedBy = { kind: "authority", user: authority.user.user.id } as const;
     const entry = () =>
       trust.sign({ kind: "member", node, boxKey: application.boxKey, admittedBy }, [authority]);
-    if (await admission.enter({ node, application, signer: authority, entry })) {
-      const data = { name: name ?? found.name, by: acting.principal.userName, joinToken: null };
-      events.emit("security.node.admitted", { node, data, correlationId: acting.correlationId });
-    }
-    await enterNode(node, { name, labels, ownName: found.name, addresses });
+    const isNew = await admission.enter({ node, application, signer: authority, entry });
+    const wish = { name, labels, ownName: found.name, addresses };
+    const news = { by: acting.principal.userName, joinToken: null, correlationId: acting.correlationId };
+    await enterAndAnnounce(components, node, wish, isNew ? news : undefined);
     await admission.catchUp(authority);
     await components.signCertificates?.(authority);
     await admission.complete(contact, conversation);

@@ -3,7 +3,7 @@ import { backoffMs, rendezvousOrder, SingleTimer, type Unsubscribe } from "@pi-c
 import { MeshError, type NodeId, type PendingNode, parseJson } from "@pi-controller/schema";
 import { coSign } from "../../statements/signed-statement.ts";
 import type { StatementOf } from "../../statements/statements.ts";
-import type { AdmitterComponents } from "./admission.ts";
+import { type AdmitterComponents, enterAndAnnounce } from "./admission.ts";
 import type { Contact } from "./contacts.ts";
 import { greet, presentedBy } from "./exchange.ts";
 import { joinTokenProblems, joinTokenState } from "./join-tokens.ts";
@@ -191,7 +191,7 @@ export class TokenAdmission {
   }
 
   async #runExchange(contact: Contact, node: PendingNode): Promise<void> {
-    const { admission, clock, enterNode, events, nodeKey, trust } = this.#components;
+    const { admission, clock, nodeKey, trust } = this.#components;
     const token = trust.view.joinTokens.get(node.joinToken ?? "");
     if (token === undefined) throw refused(joinTokenProblems.unknown);
     const wanted = {
@@ -225,11 +225,9 @@ export class TokenAdmission {
         return coSign(member, nodeKey);
       },
     });
-    if (isNew) {
-      const data = { name: node.name, by: `join token ${token.label || token.id}`, joinToken: token.id };
-      events.emit("security.node.admitted", { node: node.id, data });
-    }
-    await enterNode(node.id, { tokenLabels: token.labels, ownName: node.name, addresses: node.addresses });
+    const wish = { tokenLabels: token.labels, ownName: node.name, addresses: node.addresses };
+    const news = { by: `join token ${token.label || token.id}`, joinToken: token.id };
+    await enterAndAnnounce(this.#components, node.id, wish, isNew ? news : undefined);
     await admission.complete(contact, greeted.conversation);
   }
 }

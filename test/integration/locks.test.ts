@@ -120,6 +120,17 @@ describe.concurrent("pictl mesh locks run", () => {
     await waitFor("it is released", async () => (await b.request("/api/v2/locks/deploy")).status === 404);
   });
 
+  it("leaves the taking and releasing of a lock in the audit log", async () => {
+    const { body } = await post(b, "traced", "acquire");
+    await post(b, "traced", "release", { lease: (body as { lease: string }).lease });
+    const records = ["locks.acquire", "locks.release"].map((action) =>
+      expect.objectContaining({ action, target: "traced", outcome: "allowed" }),
+    );
+    await expect
+      .poll(async () => (await b.request("/api/v2/audit")).body)
+      .toMatchObject({ items: expect.arrayContaining(records) });
+  });
+
   it("passes on a signal, and kills a child that ignores it", async () => {
     const run = await startLocked("signal", "5m", { isStubborn: true });
     run.child.kill("SIGTERM");

@@ -77,8 +77,22 @@ describe("Pis with USB SSDs, a private switch, and Wi-Fi for the internet", () =
       message: "pi-c: keepalived could not be installed",
       advice: expect.stringContaining("Without the internet"),
     });
-    expect(mesh.address.current).toBe("192.0.2.50");
+    expect(mesh.address.current).toBeUndefined();
     await expect(mesh.call(getCluster, { id })).rejects.toThrow("not found");
+  });
+
+  it.each([
+    ["lose the virtual address that a failed creation has set", undefined],
+    ["keep the virtual address that they had before a failed creation", "192.0.2.50"],
+  ])("%s", async (_, before) => {
+    mesh.address.current = before;
+    mesh.operations.onStep = (step) => {
+      if (step === "enter") throw new Error(`Failed with the address ${mesh.address.current}`);
+    };
+    const request = { id, nodes: idsOf("pi-a"), virtualAddress: "192.0.2.50" };
+    await expect(mesh.ended(await mesh.call(createCluster, request))).rejects.toThrow("address 192.0.2.50");
+    mesh.operations.onStep = undefined;
+    expect(mesh.address.current).toBe(before);
   });
 
   it("cannot replace the mesh's virtual address", async () => {

@@ -316,7 +316,9 @@ export class PlayedMesh {
       addressSetup: {
         canMove: () => this.address.current !== undefined,
         check: async () => undefined,
+        sign: async (wanted: string) => wanted,
         set: async (wanted: string) => void (this.address.current = wanted),
+        unset: async () => void (this.address.current = undefined),
         install: async () => this.address.install(name),
       },
       impactRemarks: async (impact: ClusterImpact) => {

@@ -120,7 +120,11 @@ export class TrackedCollection<
 
   /** @throws MeshError FAILED_PRECONDITION if the caller has read another revision; as `SignedCollection.put` */
   override async put(unsigned: Unsigned<Stored>, call: RevisedCall & Signer): Promise<void> {
-    const record = await this.sign(unsigned, call);
+    await this.putSigned(await this.sign(unsigned, call), call);
+  }
+
+  /** Stores a result of `sign`, which may have been made earlier and on another node. @throws MeshError as `delete` */
+  async putSigned(record: Stored, call: RevisedCall = {}): Promise<void> {
     await this.#edit(this.#options.keyOf(record), record, call);
     call.tell?.({ revision: this.#revisionOf(record) });
   }

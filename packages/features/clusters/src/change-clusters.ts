@@ -3,7 +3,7 @@ import type { OperationPlan } from "@pi-controller/operations";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { fieldError, MeshError, mainSiteOf, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
-import { checkVirtualAddress, OFFER_AT_CREATION, remarksOnFailover } from "./access/virtual-address.ts";
+import { chooseVirtualAddress, OFFER_AT_CREATION, remarksOnFailover } from "./access/virtual-address.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 import {
   type addClusterNodes,
@@ -73,8 +73,6 @@ interface Planned {
   /** The volumes on the nodes from which the plan removes K3s. */
   readonly volumes?: readonly PlannedVolume[];
   readonly impact?: Omit<ClusterImpact, "cluster"> | undefined;
-  /** The address that the mesh gets if the plan starts. */
-  readonly virtualAddress?: string | undefined;
 }
 
 interface Surveyed {
@@ -93,12 +91,13 @@ export async function create(
   context: CallContext,
 ): Promise<ClusterChange> {
   const { clock, directory, newId, releases } = components;
-  const { dryRun, nodes: requests, template: _, version: wanted, virtualAddress, ...asked } = input;
+  const { dryRun, nodes: requests, template: _, version: wanted, virtualAddress: address, ...asked } = input;
   const leftOver = directory.find(asked.id);
   if (leftOver !== undefined && !directory.isLeftOver(leftOver)) {
     throw new MeshError("ALREADY_EXISTS", `The name ${asked.id} is already taken`);
   }
-  if (virtualAddress !== undefined) await checkVirtualAddress(components, virtualAddress, context);
+  const virtualAddress =
+    address === undefined ? undefined : await chooseVirtualAddress(components, { address, dryRun }, context);
   const survey = await surveyMachines(components, requests, context);
   const version = wanted ?? (await releases.newest([...survey.architectures]));
   checkNewClusterVersion(version);
@@ -131,7 +130,7 @@ export async function create(
   ]);
   const volumes = await volumesOn(components, survey.withLeftovers, { id: record.id }, context);
   const nodes = await checkJoining(components, record, { ...survey, planned }, context);
-  return carryOut(components, { record, nodes, plan, volumes, virtualAddress }, dryRun, context);
+  return carryOut(components, { record, nodes, plan, volumes }, dryRun, context);
 }
 
 /** Creates the cluster again from a backup, replacing whatever is left of it. */
@@ -376,8 +375,8 @@ function volumesOn(
 
 /** Starts the planned operation, or only previews it in a dry run. */
 async function carryOut(
-  { addressSetup, deviceRemarks, impactRemarks, operations }: ChangeComponents,
-  { impact, record, nodes, virtualAddress, volumes = [], ...planned }: Planned,
+  { deviceRemarks, impactRemarks, operations }: ChangeComponents,
+  { impact, record, nodes, volumes = [], ...planned }: Planned,
   dryRun: boolean,
   context: CallContext,
 ): Promise<ClusterChange> {
@@ -402,8 +401,6 @@ async function carryOut(
   };
   if (dryRun) return { ...shown, operation: operations.preview(plan, context) };
   if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("\n"));
-  // No step can do this, because the address needs the user's own signature.
-  if (virtualAddress !== undefined) await addressSetup.set(virtualAddress, context);
   return { ...shown, operation: await operations.start(plan, context) };
 }
 

@@ -41,9 +41,14 @@ export interface ClusterImpact {
 export interface VirtualAddressSetup {
   /** Whether the mesh has one, and at least two nodes may hold it. */
   canMove(): boolean;
-  /** @throws MeshError INVALID_ARGUMENT that says why `set` would refuse the address; PERMISSION_DENIED */
+  /** @throws MeshError INVALID_ARGUMENT that says why the mesh cannot have the address; PERMISSION_DENIED */
   check(address: string, call: CallContext): Promise<void>;
-  set(address: string, call: CallContext): Promise<void>;
+  /** Changes nothing. @returns the caller's signed choice, with which any node can set the address later */
+  sign(address: string, call: CallContext): Promise<string>;
+  /** Does nothing if the mesh has that address. @throws MeshError FAILED_PRECONDITION if it has another one */
+  set(choice: string): Promise<void>;
+  /** Removes the address, unless somebody else has set it. */
+  unset(choice: string): Promise<void>;
   /** Installs keepalived on this machine, unless it is there. @throws MeshError with the cause */
   install(): Promise<void>;
 }

@@ -3,7 +3,7 @@ import os from "node:os";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { applyAll, restoreRequest, savedBy, TestMesh } from "@pi-controller/feature/testing";
 import { directClient, type RootAccess, type RootClientFactory } from "@pi-controller/hosts";
-import { afterEach, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { getMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { meshAddressFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
@@ -86,9 +86,46 @@ it.each([
 it("does not count an address that only one node can hold as one that moves", async () => {
   const { mesh } = await meshAt("192.0.2.10");
   const { setup } = mesh.peer("a").features.address;
-  await mesh.run(setup.set("192.0.2.50", mesh.caller()));
+  await mesh.call(setMeshAddress, { address: "192.0.2.50" });
   expect(setup.canMove()).toBe(false);
   await mesh.add("b");
   await mesh.clock.advance(5_000);
   expect(setup.canMove()).toBe(true);
+});
+
+describe("an address that is signed for later", () => {
+  async function withChoice() {
+    const { mesh } = await meshAt("192.0.2.10");
+    await mesh.add("b");
+    const choice = await mesh.run(mesh.peer("a").features.address.setup.sign("192.0.2.50", mesh.caller()));
+    const { setup } = mesh.peer("b").features.address;
+    async function current() {
+      await mesh.clock.advance(5_000);
+      return (await mesh.call(getMeshAddress, {})).address;
+    }
+    return {
+      current,
+      mesh,
+      set: () => mesh.run(setup.set(choice)),
+      unset: () => mesh.run(setup.unset(choice)),
+    };
+  }
+
+  it("is in effect only from when another node sets it until that node takes it back", async () => {
+    const { current, set, unset } = await withChoice();
+    expect(await current()).toBeNull();
+    await set();
+    expect(await current()).toBe("192.0.2.50");
+    await unset();
+    expect(await current()).toBeNull();
+  });
+
+  it("neither replaces nor removes one that a user has set in the meantime", async () => {
+    const { current, mesh, set, unset } = await withChoice();
+    await mesh.call(setMeshAddress, { address: "192.0.2.51" });
+    await current();
+    await expect(set()).rejects.toThrow("now has the virtual address 192.0.2.51");
+    await unset();
+    expect(await current()).toBe("192.0.2.51");
+  });
 });

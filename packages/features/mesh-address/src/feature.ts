@@ -3,12 +3,18 @@ import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { requireSigner } from "@pi-controller/feature/signing";
 import { type CallContext, demand, implement } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork, siteOfAddress } from "./networks.ts";
 import { keepalivedFindings, VacancyWatch } from "./problems.ts";
-import { addressNodesCollection, createSignedAddress, MESH, type SignedAddress } from "./records.ts";
+import {
+  addressNodesCollection,
+  createSignedAddress,
+  MESH,
+  meshAddressesCollection,
+  type SignedAddress,
+} from "./records.ts";
 import { addressActions } from "./root/index.ts";
 import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
 
@@ -21,9 +27,14 @@ export interface MeshAddressFeature extends Feature {
   readonly setup: {
     /** Whether there is an address, and at least two nodes may hold it. */
     canMove(): boolean;
-    /** @throws MeshError as `set` would */
+    /** @throws MeshError as `setMeshAddress` would */
     check(address: string, call: CallContext): Promise<void>;
-    set(address: string, call: CallContext): Promise<void>;
+    /** Changes nothing. @returns the caller's signed choice, with which any node can set the address later */
+    sign(address: string, call: CallContext): Promise<string>;
+    /** Does nothing if the mesh has that address. @throws MeshError FAILED_PRECONDITION if it has another one */
+    set(choice: string): Promise<void>;
+    /** Removes the address, unless somebody else has set it. */
+    unset(choice: string): Promise<void>;
     /** Installs keepalived on this machine. */
     install(): Promise<void>;
   };
@@ -113,8 +124,34 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
         demand(call.requester, { verb: "update", resource: "mesh" });
         if (address !== reconciler.current()) await requireFree(context, address);
       },
-      set: (address, call) => context.calls.call(setMeshAddress, { address }, call).then(() => undefined),
+      ...deferredChoice(signedAddress, () => siteOf(nodes.self)),
       install: () => host.installKeepalived().then(() => reconciler.retrySoon()),
+    },
+  };
+}
+
+/** Separates signing from setting, so that an operation can set the address as a step, and take it back. */
+function deferredChoice(
+  signedAddress: SignedAddress,
+  ownSite: () => string | undefined,
+): Pick<MeshAddressFeature["setup"], "set" | "sign" | "unset"> {
+  const recordOf = (choice: string) => meshAddressesCollection.schema.parse(JSON.parse(choice));
+  return {
+    async sign(address, call) {
+      await requireSigner(call);
+      const site = ownSite() ?? "";
+      return JSON.stringify(await signedAddress.sign({ address, ...(site !== "" && { site }) }, call));
+    },
+    async set(choice) {
+      const record = recordOf(choice);
+      const current = await signedAddress.get(MESH);
+      if (current === undefined) await signedAddress.putSigned(record);
+      else if (current.address !== record.address)
+        throw new MeshError("FAILED_PRECONDITION", `The mesh now has the virtual address ${current.address}`);
+    },
+    async unset(choice) {
+      const current = await signedAddress.get(MESH);
+      if (current?.signature === recordOf(choice).signature) await signedAddress.delete(MESH);
     },
   };
 }

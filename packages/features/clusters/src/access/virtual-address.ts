@@ -2,6 +2,7 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { PlannedNode } from "../contract/index.ts";
+import type { ChosenAddress } from "../plans/create-cluster.ts";
 import { type ClusterMember, serversOf } from "../plans/members.ts";
 import type { ClustersPorts } from "../ports.ts";
 
@@ -13,12 +14,12 @@ const SET_IT = "To set one, install keepalived on the servers, and run pictl mes
 export const OFFER_AT_CREATION =
   "Give the new cluster one (--virtual-address), which also installs keepalived. Or install that later, and run pictl mesh address set.";
 
-/** @throws MeshError INVALID_ARGUMENT that names `virtualAddress`; PERMISSION_DENIED */
-export async function checkVirtualAddress(
+/** Checks the address, and has the user sign it, since no step can. @throws MeshError INVALID_ARGUMENT that names `virtualAddress`; PERMISSION_DENIED */
+export async function chooseVirtualAddress(
   { addressSetup, virtualAddress }: Components,
-  address: string,
+  { address, dryRun }: { readonly address: string; readonly dryRun: boolean },
   context: CallContext,
-): Promise<void> {
+): Promise<ChosenAddress> {
   const invalid = (message: string) =>
     fieldError("Invalid request: virtualAddress", "virtualAddress", message);
   const current = virtualAddress() ?? address;
@@ -28,6 +29,8 @@ export async function checkVirtualAddress(
     const [field] = error instanceof MeshError ? (error.details.fields ?? []) : [];
     throw field === undefined ? error : invalid(field.message);
   });
+  if (virtualAddress() === address) return { address };
+  return { address, choice: dryRun ? "" : await addressSetup.sign(address, context) };
 }
 
 export function remarksOnFailover(

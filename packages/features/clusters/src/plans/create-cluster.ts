@@ -5,7 +5,7 @@ import type { PlannedNode } from "../contract/index.ts";
 import type { SavedCluster } from "../ports.ts";
 import type { ClusterRecord } from "../records.ts";
 import { CREATE } from "../steps/change-record.ts";
-import { INSTALL_KEEPALIVED } from "../steps/install-keepalived.ts";
+import { INSTALL_KEEPALIVED, SET_VIRTUAL_ADDRESS } from "../steps/virtual-address.ts";
 import type { Candidate } from "../survey/choose-roles.ts";
 import { type ClusterMember, remarksOnServers, serversOf } from "./members.ts";
 import { enterStep, type Founding, foundingSteps, removalSteps } from "./shared-steps.ts";
@@ -15,26 +15,31 @@ export interface CreationPlanOptions extends Founding {
   readonly leftOver?: ClusterRecord | undefined;
   readonly architectures: ReadonlySet<Candidate["facts"]["architecture"]>;
   /** The address that the mesh gets with this cluster. */
-  readonly virtualAddress?: string | undefined;
+  readonly virtualAddress?: ChosenAddress | undefined;
+}
+
+export interface ChosenAddress {
+  readonly address: string;
+  /** From `VirtualAddressSetup.sign`; empty in a dry run. Omitted if the mesh has the address already, so that a failure leaves it. */
+  readonly choice?: string;
 }
 
 export function planCreation(options: CreationPlanOptions): OperationPlan {
   const { record, leftOver, nodes, architectures, virtualAddress } = options;
   const { id, network, template } = record;
   const first = nodes.find(({ role }) => role === "server") as PlannedNode;
-  const installs =
-    virtualAddress === undefined ? [] : nodes.filter(({ role }) => role === "server").map(keepalivedStep);
+  const forAddress = virtualAddress === undefined ? [] : addressSteps(virtualAddress, nodes, first);
   return {
     kind: CREATE,
     title: `Create cluster ${id}`,
     subject: { type: "cluster", id },
     steps: [
       // These come first, so that a server without the internet fails before anything else has changed.
-      ...installs,
+      ...forAddress,
       enterStep(
         first,
         { record, ...(leftOver === undefined ? {} : { replaces: leftOver.uid }) },
-        installs.map((step) => step.id),
+        forAddress.map((step) => step.id),
       ),
       ...foundingSteps(options, first, {
         id: `start.${first.kubeName}`,
@@ -48,7 +53,7 @@ export function planCreation(options: CreationPlanOptions): OperationPlan {
       ...(virtualAddress === undefined
         ? []
         : [
-            `The mesh gets the virtual address ${virtualAddress}, which stays until you remove it. Servers without keepalived need the internet or a Debian mirror to install it. Then download the kubeconfig with failover.`,
+            `The mesh gets the virtual address ${virtualAddress.address}, which stays if you delete the cluster. Servers without keepalived need the internet or a Debian mirror to install it. Then download the kubeconfig with failover.`,
           ]),
       ...(architectures.size > 1 ? [MIXED_ARCHITECTURES] : []),
       ...(template === undefined ? [] : [`The cluster gets the template ${template.name}.`]),
@@ -57,6 +62,24 @@ export function planCreation(options: CreationPlanOptions): OperationPlan {
     access: { verb: "create", resource: "clusters" },
     onFailure: "undo",
   };
+}
+
+function addressSteps(
+  { address, choice }: ChosenAddress,
+  nodes: readonly PlannedNode[],
+  first: PlannedNode,
+): PlannedStep[] {
+  const installs = nodes.filter(({ role }) => role === "server").map(keepalivedStep);
+  if (choice === undefined) return installs;
+  const setting: PlannedStep = {
+    id: "address",
+    node: first.node,
+    action: SET_VIRTUAL_ADDRESS,
+    input: { choice },
+    title: `Set the virtual address ${address}`,
+    after: installs.map((step) => step.id),
+  };
+  return [...installs, setting];
 }
 
 function keepalivedStep({ kubeName, name, node }: PlannedNode): PlannedStep {

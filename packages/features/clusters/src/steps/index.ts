@@ -6,7 +6,6 @@ import { enterCluster, forgetCluster, noteChange, noteTemplate } from "./change-
 import { changeTemplate } from "./change-template.ts";
 import { moveToEtcd, recoverySteps, saveSnapshot } from "./datastore.ts";
 import { checkBackup, restoreCluster, startCluster } from "./first-server.ts";
-import { installKeepalived } from "./install-keepalived.ts";
 import { joinCluster } from "./join-cluster.ts";
 import {
   cordonForUser,
@@ -20,6 +19,7 @@ import { expelUnknownNode, rotateTokens } from "./lock-out.ts";
 import { fetchFiles, prepareNode } from "./prepare-node.ts";
 import { LocalK3s } from "./run-k3s.ts";
 import { upgradeNode } from "./upgrade-node.ts";
+import { installKeepalived, setVirtualAddress } from "./virtual-address.ts";
 
 const CHANGES = (["create", "update", "delete"] as const).map(
   (verb) => ({ verb, resource: "clusters" }) as const,
@@ -33,6 +33,7 @@ export function clusterSteps(components: UpkeepComponents): readonly StepAction[
   const parts = { ...components, k3s: new LocalK3s(components) };
   return [
     installKeepalived,
+    setVirtualAddress,
     enterCluster,
     prepareNode,
     fetchFiles,

@@ -7,12 +7,12 @@ import { policyInEffect } from "../backup/place.ts";
 import { choosePolicy, plannedBackupRemarks } from "../backup/policy.ts";
 import { type Bundle, hasSameFiles } from "../bundle.ts";
 import type { AppsComponents } from "../components.ts";
-import type { AppPlan, AppRequest } from "../contract/index.ts";
+import type { AppPlan, AppRequest, NodePlan } from "../contract/index.ts";
 import { withDataChecks } from "../mounts/plan-checks.ts";
 import { checkDomainCertificate } from "../names/domain-certificate.ts";
 import { hostRefusals, urlsOf } from "../names/hosts.ts";
 import { checkReadiness, planHere } from "../node-procedures.ts";
-import { type Candidates, collectOffers, findCandidates, refusedPlan } from "../plan/index.ts";
+import { type Candidates, collectOffers, findCandidates, refusedPlan, syntaxErrors } from "../plan/index.ts";
 import type { NamesPort } from "../ports.ts";
 import type { AppRecord } from "../records.ts";
 import { bundleFor, findRevision, type RunningRevision } from "./revisions.ts";
@@ -92,7 +92,10 @@ export class AppPlanner {
     const view: AppPlan = {
       name,
       isAccepted,
-      nodes: plans.map((plan) => ({ ...plan, refusals: [...refusals, ...plan.refusals] })),
+      nodes: plans.map((plan) => ({
+        ...plan,
+        refusals: [...refusals, ...plan.refusals, ...unseenErrors(plan, bundle)],
+      })),
       web,
       urls: urlsOf(named, first?.proxyPort ?? null),
       backup,
@@ -134,6 +137,16 @@ export class AppPlanner {
       });
     return findCandidates(request, record, members, (labels) => labelMatcher(labels, "labels"));
   }
+}
+
+/** A node that cannot run apps has not read the files. Their user should not find a typing error only after setting it up. */
+function unseenErrors(
+  { refusals, services }: NodePlan,
+  { composeFiles, files }: Bundle,
+): NodePlan["refusals"] {
+  const isUnread =
+    services.length === 0 && refusals.length > 0 && refusals.every(({ cause }) => cause === "node");
+  return isUnread ? syntaxErrors(files.filter(({ path }) => composeFiles.includes(path))) : [];
 }
 
 /** @param kept where the app's name has led so far. It is guessed again only if new files no longer have that service */

@@ -11,6 +11,7 @@ import {
   listAppVariables,
   planApp,
 } from "../contract/index.ts";
+import { appFile } from "../files/index.ts";
 import { readRevision } from "../node-procedures.ts";
 import { AppMesh, DB_PASSWORD, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 import { GIB } from "../testing/plans.ts";
@@ -130,6 +131,13 @@ describe("a new app", () => {
     const mesh = await AppMesh.of();
     mesh.machine("a").isAllowed = false;
     await expect(mesh.call(deployApp, ON_A)).rejects.toThrow("sudo pi-controller allow-apps");
+  });
+
+  it("has its syntax error named although no node allows apps", async () => {
+    const mesh = await AppMesh.of();
+    mesh.machine("a").isAllowed = false;
+    const files = [appFile("compose.yaml", "services:\n  web:\n    image: a\n   ports: []\n")];
+    await expect(mesh.call(deployApp, { ...ON_A, files })).rejects.toThrow("compose.yaml, line 4");
   });
 
   it("stays listed if it does not become healthy, and is repaired by deploying it again", async () => {

@@ -3,9 +3,12 @@ import { parseTypedYaml } from "@pi-controller/runtime/yaml";
 import { wrongFileKind } from "@pi-controller/schema";
 import { type AppFile, serviceNameSchema } from "../contract/index.ts";
 import { type Reference, readEnvFile, type SecretFile, textOf, variablesOf } from "../files/index.ts";
+import { syntaxErrors, withLine } from "./error-lines.ts";
 import { type ComposeApp, type Finding, listed, refusal, remark } from "./facts.ts";
 
 const MAX_SERVICES = 100;
+/** From the parser of older and of newer releases of Compose. */
+const YAML_ERROR = /(?:^|\s)(?:yaml: |go-yaml )/;
 
 /** Recognises a file that is meant for another command. */
 export function* checkFileKinds(composeFiles: readonly AppFile[]): Generator<Finding> {
@@ -91,9 +94,14 @@ export function* checkVariables(
 export function explainComposeError(
   error: string,
   folder: string,
-  secretFiles: readonly SecretFile[],
+  {
+    composeFiles,
+    secretFiles,
+  }: { readonly composeFiles: readonly AppFile[]; readonly secretFiles: readonly SecretFile[] },
 ): Finding {
-  const message = error.replaceAll(`${folder}/`, "");
+  const message = withLine(error.replaceAll(`${folder}/`, ""), composeFiles);
+  const [syntaxError] = YAML_ERROR.test(message) ? syntaxErrors(composeFiles) : [];
+  if (syntaxError !== undefined) return syntaxError;
   const [, missing] = /(?:stat|open) ([^\n:]+): no such file or directory/.exec(message) ?? [];
   if (missing !== undefined)
     return refusal("file", `The Compose file needs ${missing}, which is not among the app's files.`);

@@ -89,7 +89,10 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
   if (resolution.config === undefined) {
     // These often explain the error better than Compose does.
     const causes = [...checkFileKinds(composeFiles), ...checkReferences(references)];
-    const findings = [...causes, explainComposeError(resolution.error, folder, secretFiles)];
+    const findings = [
+      ...causes,
+      explainComposeError(resolution.error, folder, { composeFiles, secretFiles }),
+    ];
     return { plan: { node: node.id, services: [], ...summarize(findings, show) }, web: null };
   }
   const { config } = resolution;

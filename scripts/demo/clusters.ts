@@ -17,6 +17,10 @@ export interface DemoClusters {
   readonly flags: readonly string[];
   /** The older of the two releases. */
   readonly firstVersion: string;
+  /** The release that a cluster can be upgraded to. */
+  readonly nextVersion: string;
+  /** Builds a release before a peer asks for it. Never rejects: a download then reports the failure. */
+  readonly prepare: (version: string) => Promise<void>;
   /** Tells the user which parts of their clusters are real. */
   readonly description: string;
   /** The variables that the stand-in needs on each simulated machine. */
@@ -39,10 +43,12 @@ export async function startDemoClusters(directory: string): Promise<DemoClusters
   if (isReal && missing !== undefined) throw new Error(`The mesh in ${directory} ${missing}`);
   mkdirSync(releases, { recursive: true });
   const versions = isReal ? REAL_VERSIONS : SIMULATED_VERSIONS;
-  const { flags } = await startK3sMirror(releases, versions, { onDemand: true });
+  const mirror = await startK3sMirror(releases, versions, { onDemand: true });
   return {
-    flags,
+    flags: mirror.flags,
     firstVersion: versions[1],
+    nextVersion: versions[0],
+    prepare: (version) => mirror.prepare(version).catch(() => undefined),
     description: isReal
       ? "simulated nodes with a real control plane, so kubectl and GPIOPin work"
       : "simulated",

@@ -30,7 +30,9 @@ async function run(): Promise<void> {
   if (isStopping) return;
   if (mesh.standings.every((standing) => standing === "member")) finishFirstStart(directory);
   console.log(greeting(first, mesh, clusters));
+  await clusters.prepare(clusters.firstVersion);
   await mesh.addCluster();
+  await clusters.prepare(clusters.nextVersion);
 }
 
 async function addPeers(clusters: DemoClusters): Promise<void> {

@@ -14,7 +14,7 @@ Usage: npm start -- [flags]
 
 Things to try in another terminal, in the data directory that the demo prints:
 
-  kill pi-b:            echo off > pi-b/power
+  cut pi-b's power:     echo off > pi-b/power
   start it again:       echo on > pi-b/power
   overheat a board:     echo overheat > pi-a/board-faults
   or lower its voltage: echo brown-out > pi-a/board-faults

@@ -9,6 +9,7 @@ import type { AskApi } from "../mesh-setup.ts";
 import { nodeCommand } from "../processes.ts";
 import { demoPeerProgram } from "./build.ts";
 import type { PeerPorts } from "./ports.ts";
+import { descendantsOf, trySignal } from "./process-tree.ts";
 
 /** Any three of the first four can be cluster servers. With four or more nodes, a plan has three servers by default. */
 const BOARDS = [
@@ -42,7 +43,7 @@ export class DemoPeer {
   readonly address: string;
   readonly dataDirectory: string;
   readonly joinTokenFile: string;
-  /** Writing `off` to this file kills the peer, and `on` starts it again. */
+  /** Writing `off` to this file kills the peer and all that it has started, and `on` starts it again. */
   readonly switchFile: string;
   /** Whether it was turned off with that file. */
   isOff = false;
@@ -126,6 +127,16 @@ export class DemoPeer {
     if (!this.showsOnlyProblems || /\b(WARN|ERROR|FATAL)\b/.test(line)) console.log(line);
   }
 
+  /** The output guard and jobs would outlive their peer, but not a power cut. */
+  #cutPower(): void {
+    const pid = this.#process?.pid;
+    if (pid === undefined) return;
+    const pids = () => [pid, ...descendantsOf(pid).map((each) => each.pid)];
+    // All are frozen first, so that none reacts to the end of another.
+    for (const each of pids()) trySignal(each, "SIGSTOP");
+    for (const each of pids()) trySignal(each, "SIGKILL");
+  }
+
   #watchSwitch(): void {
     // Remove the file left by an earlier run.
     rmSync(this.switchFile, { force: true });
@@ -135,7 +146,7 @@ export class DemoPeer {
       const position = readFileSync(this.switchFile, "utf8").trim();
       if (position === "off" && this.isRunning) {
         this.isOff = true;
-        this.#process?.kill("SIGKILL");
+        this.#cutPower();
       } else if (position === "on" && !this.isRunning) {
         this.isOff = false;
         this.load();

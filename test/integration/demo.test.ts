@@ -88,13 +88,14 @@ describe("npm start leaves nothing behind", () => {
 describe("a new mesh of npm start", () => {
   const read = async (demo: DemoRun, path: string): Promise<unknown> => (await demo.api(path)).body;
 
-  it("has held pins, and a cluster that answers for its workloads and jobs", async () => {
+  it("has held pins, and a cluster that answers for its workloads, quotas and jobs", async () => {
     const demo = npmStart("--peers", "1");
     await expect.poll(() => read(demo, "clusters/lab")).toMatchObject({ state: "ready" });
     expect(await read(demo, "pins")).toMatchObject({
       items: expect.arrayContaining([expect.objectContaining({ name: "status-led", state: "granted" })]),
     });
     expect(await read(demo, "workloads?cluster=lab")).toMatchObject({ items: [] });
+    expect(await read(demo, "quotas?cluster=lab")).toMatchObject({ items: [] });
     expect(await read(demo, "jobs")).toMatchObject({ unreachable: [] });
     expect(demo.output).not.toMatch(/simulated machine|Cannot create/);
   });
@@ -144,6 +145,15 @@ describe("npm start", () => {
     await expect.poll(status).toBe("no answer");
     writeFileSync(join(demo.directory, "pi-a", "power"), "on");
     await expect.poll(status).toBe(200);
+  });
+
+  it("ends a peer's output guard, jobs and K3s too when its power is cut", async () => {
+    const demo = npmStart("--peers", "1");
+    await demo.api("jobs", { name: "long", command: ["sleep", "infinity"], placement: { kind: "all" } });
+    const programs = [/output-guard/, /^sleep infinity/, /k3s server/];
+    const pids = await Promise.all(programs.map((pattern) => demo.pidOf(pattern)));
+    writeFileSync(join(demo.directory, "pi-a", "power"), "off");
+    await expect.poll(() => demo.processes().filter(({ pid }) => pids.includes(pid))).toEqual([]);
   });
 
   it("fails with the error of a peer that cannot start", async () => {

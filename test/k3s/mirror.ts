@@ -9,6 +9,8 @@ import { buildK3sStandIn } from "./build.ts";
 export interface K3sMirror {
   /** Flags that make a peer download K3s only from this mirror. */
   readonly flags: readonly string[];
+  /** Builds a release now, unless that is done. On a slow machine, a peer would not wait for it. */
+  prepare(version: string): Promise<void>;
   /** Withholds the program and images until the returned function is called. */
   hold(): () => void;
   stop(): void;
@@ -67,6 +69,7 @@ export async function startK3sMirror(
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return {
     flags: ["--k3s-download-url", url, "--k3s-channels-url", `${url}/channels`],
+    prepare: writeOnce,
     hold: () => {
       held = Promise.withResolvers();
       return held.resolve;

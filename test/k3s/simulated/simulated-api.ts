@@ -16,7 +16,7 @@ import { VERSION } from "../version.ts";
 
 /** An optional namespace, a resource, and an optional name. A subresource is treated as its object. */
 const OBJECT_PATH =
-  /^\/(?:api\/v1|apis\/(?:coordination\.k8s|k3s\.cattle)\.io\/v1)(?:\/namespaces\/([^/]+))?\/(addons|configmaps|leases|namespaces|nodes|pods|secrets)(?:\/([^/]+)(?:\/status)?)?$/;
+  /^\/(?:api\/v1|apis\/(?:coordination\.k8s|k3s\.cattle)\.io\/v1)(?:\/namespaces\/([^/]+))?\/(addons|configmaps|leases|limitranges|namespaces|nodes|pods|resourcequotas|secrets)(?:\/([^/]+)(?:\/status)?)?$/;
 
 /** Peers read these lists regularly. They are empty, because none of their objects can be created. */
 const WORKLOAD_LIST =

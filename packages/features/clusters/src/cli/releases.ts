@@ -54,6 +54,10 @@ export const releaseCommands: readonly CommandEntry[] = [
         transferColumns,
       ),
     ],
+    note({ available, items }) {
+      const others = available.filter((version) => !items.some((item) => item.version === version));
+      return others.length === 0 ? null : `Available to download or install: ${others.join(", ")}`;
+    },
   }),
   command([downloadRelease, importRelease], {
     example: SAMPLE_VERSION,

@@ -150,6 +150,7 @@ export const slowTests: readonly string[] = [
   "test/integration/cluster-data.test.ts",
   "test/integration/cluster-quorum.test.ts",
   "test/integration/cluster-plans.test.ts",
+  "test/integration/home-clusters.test.ts",
   "test/integration/cluster-recovery.test.ts",
   "test/integration/clusters.test.ts",
   "test/integration/damaged-files.test.ts",

@@ -52,7 +52,7 @@ export function fileFormatsPage(): string {
     section("Completion in editors", EDITORS),
     section(
       "Home file",
-      "The devices, rules, jobs and apps that `pictl apply` reads and `pictl export` prints. See [The home file](../guides/home-file.md).",
+      "The devices, rules, jobs, apps, flags and clusters that `pictl apply` reads and `pictl export` prints. See [The home file](../guides/home-file.md).",
       ...tablesOf(homeFormat()),
     ),
     section(
@@ -124,6 +124,8 @@ function typeOf(shape: Shape): string {
   switch (shape.kind) {
     case "text":
       return "text";
+    case "json":
+      return "any JSON value";
     case "boolean":
       return "yes or no";
     case "number": {

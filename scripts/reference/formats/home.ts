@@ -43,6 +43,9 @@ const MEANINGS: Readonly<Record<string, string>> = {
   op: "Selects this form",
   sha256: "The hash that `pictl jobs files upload` prints",
   "Job inputs bytes": "The file's size",
+  "Cluster network": "Its address ranges, and how pods reach each other",
+  "Cluster nodes node": "The node's name",
+  "Cluster nodes role": "By default, the plan chooses it",
   mode: "Selects this form",
   device: "The device's name",
   above: "Fire when the reading rises above this",
@@ -156,7 +159,8 @@ function withShortForms(fields: readonly FileField[], type: unknown): FileField[
 function objectOf({ properties = {}, required = [] }: Generated, readers: readonly Field[], title: string) {
   const fields = Object.entries(properties).map(([key, property]): FileField => {
     const type = readers.find(({ path }) => path.at(-1) === key)?.type;
-    const shape = shapeOf(property, type, `${title} ${key}`);
+    const isJson = key === "value" && title.startsWith("Flag");
+    const shape: Shape = isJson ? { kind: "json" } : shapeOf(property, type, `${title} ${key}`);
     return {
       key,
       aliases:
@@ -167,7 +171,7 @@ function objectOf({ properties = {}, required = [] }: Generated, readers: readon
       shape: key === "command" && shape.kind === "list" ? { ...shape, takesOne: false } : shape,
       meaning: property.description ?? MEANINGS[`${title} ${key}`] ?? MEANINGS[key] ?? "",
       isRequired: required.includes(key),
-      defaultValue: property.default,
+      defaultValue: property.default === "" ? undefined : property.default,
     };
   });
   return object(title, withShortForms(fields, properties["type"]?.const));

@@ -81,6 +81,8 @@ function formsOf(shape: Shape): readonly Schema[] {
   switch (shape.kind) {
     case "text":
       return [{ type: ["string", "number", "boolean"] }];
+    case "json":
+      return [{ type: ["string", "number", "boolean", "array", "object"] }];
     case "boolean":
       return [{ $ref: "#/definitions/yes-or-no" }];
     case "number":

@@ -4,6 +4,8 @@ export type Shape =
   /** Any single value, since `room: 1` is read as text. */
   | { readonly kind: "text" }
   | { readonly kind: "boolean" }
+  /** Any JSON value but null, as a flag has. */
+  | { readonly kind: "json" }
   /** A number, or text with a number in it, such as `21,5`, `2h` or `GPIO17`. `name` is what the manual calls it. */
   | { readonly kind: "number"; readonly name: string; readonly minimum?: number; readonly maximum?: number }
   /** `isOpen`: other words may stand for these, as `Mon-Fri` does. */

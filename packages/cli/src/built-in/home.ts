@@ -13,7 +13,7 @@ const applyFlags = {
 } as const;
 
 export const applyCommand: CustomCommand = {
-  summary: "Create and update devices, rules, jobs and apps from a file",
+  summary: "Create and update devices, rules, jobs, apps and more from a file",
   description: "It checks the whole file before it changes anything, and asks before it deletes anything.",
   flags: applyFlags,
   example: "-f home.yaml --dry-run",
@@ -44,9 +44,9 @@ export const applyCommand: CustomCommand = {
 const exportFlags = { context: contextFlag } as const;
 
 export const exportCommand: CustomCommand = {
-  summary: "Print the labels, devices, rules, jobs and apps as a file for pictl apply",
+  summary: "Print the mesh's configuration as a file for pictl apply",
   description:
-    "It includes schedules and services, with the names of their secrets but not the values.\nOf apps it has the settings; pictl apps files saves their files.\nIt leaves out clusters and flags; pictl clusters list and pictl mesh flags list print those with -o yaml.",
+    "It has labels, clusters, flags, devices, rules, templates, views, jobs and apps.\nJobs are schedules and services, with the names of their secrets but not the values.\nOf apps it has the settings; pictl apps files saves their files.",
   flags: exportFlags,
   example: "> home.yaml",
   async run(args, { terminal, withMesh }) {

@@ -97,7 +97,7 @@ describe("apply", () => {
     [
       "rules:",
       "rule:",
-      "line 14: “rule” is not one of the sections nodes, devices, jobs, templates, rules, views, apps. Did you mean “rules”?",
+      "line 14: “rule” is not one of the sections nodes, flags, devices, jobs, templates, rules, views, apps, clusters. Did you mean “rules”?",
     ],
   ])("changes nothing if %j is %j", async (right, wrong, message) => {
     const { apply, writes } = createMesh();

@@ -16,8 +16,10 @@ import { removedBlocksText } from "./blocks.ts";
 import { affectedRuleLines, brokenRulesText } from "./broken-rules.ts";
 import { carryOut } from "./carry-out.ts";
 import { checkPlan } from "./check.ts";
+import { checkClusters } from "./check-clusters.ts";
 import { bootWarningsText } from "./check-pins.ts";
 import { checkRights, endedGrantsText } from "./check-rights.ts";
+import { clusters } from "./clusters.ts";
 import { deviceWarningsText } from "./device-warnings.ts";
 import { faultsAfter } from "./faults.ts";
 import { keptZonesText } from "./other-zones.ts";
@@ -45,7 +47,7 @@ export interface ApplyOptions {
 }
 
 /**
- * Makes the mesh's devices, jobs, rules and apps match a file.
+ * Makes the mesh's devices, jobs, rules, apps, flags and clusters match a file.
  *
  * @returns the exit code
  * @throws UsageError for a faulty file, before any change; MeshError if the user lacks a right, or a node refuses a change
@@ -71,6 +73,7 @@ export async function applyHome(
   const plan = await makePlan(caller, file, { prune, meshTimeZone, problems });
   const infos = await checkPlan({ meshTimeZone, env, mesh: caller, nodes, problems }, plan);
   if (rights !== undefined) await checkRights(caller, plan, { granted: rights, userName });
+  const ofClusters = await checkClusters(caller, plan.of(clusters), problems);
   const ofTemplates = await templateEffects(caller, plan, nodes);
 
   const environment = { env: { ...env }, terminal };
@@ -82,6 +85,7 @@ export async function applyHome(
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning =
+    ofClusters +
     ofTemplates.nodesText +
     removedBlocksText(plan) +
     endedGrantsText(plan) +

@@ -1,6 +1,6 @@
 // The Compose apps of a home file. As in `pictl apps up`, a setting that is left out keeps its value.
 
-import { awaitOperation, parseWeb, SLOW_CALL, WEB_FORM, webText } from "@pi-controller/apps/cli";
+import { parseWeb, SLOW_CALL, WEB_FORM, webText } from "@pi-controller/apps/cli";
 import {
   type AppRequest,
   type AppView,
@@ -11,11 +11,11 @@ import {
   getApp,
   listApps,
 } from "@pi-controller/apps/contract";
-import { type Caller, exitCodes, PASSWORD_VARIABLE, type Terminal, workFailed } from "@pi-controller/cli-kit";
-import type { OperationView } from "@pi-controller/operations/contract";
+import { type Caller, PASSWORD_VARIABLE } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { ifAllowed } from "../if-answered.ts";
+import { finishOperation } from "./finish-operation.ts";
 import type { Section } from "./section.ts";
 
 const { labels, name, node, profiles, waitSeconds } = appRequestSchema.shape;
@@ -62,10 +62,14 @@ export const apps: Section<HomeApp> = {
   },
   async save(mesh, app, _before, { env, terminal }) {
     const password = env[PASSWORD_VARIABLE] || undefined;
-    await finish(await mesh.call(deployApp, { ...requestOf(app), password }, SLOW_CALL), mesh, terminal);
+    await finishOperation(
+      await mesh.call(deployApp, { ...requestOf(app), password }, SLOW_CALL),
+      mesh,
+      terminal,
+    );
   },
   async remove(mesh, removed, { terminal }) {
-    await finish(await mesh.call(deleteApp, { name: removed }, SLOW_CALL), mesh, terminal);
+    await finishOperation(await mesh.call(deleteApp, { name: removed }, SLOW_CALL), mesh, terminal);
   },
 };
 
@@ -103,11 +107,4 @@ export function requestOf(app: HomeApp): AppRequest {
     backup: hasPolicy ? policy : app.backups === false ? null : undefined,
     waitSeconds: app.waitSeconds,
   };
-}
-
-/** @throws MeshError unless the operation succeeds; CANCELLED on Ctrl-C */
-async function finish(started: OperationView, client: Caller, terminal: Terminal): Promise<void> {
-  const { code, operation } = await awaitOperation({ client, terminal }, started, true);
-  if (code === exitCodes.interrupted) throw new MeshError("CANCELLED", "Stopped waiting");
-  if (code !== exitCodes.done) throw workFailed(operation.problem?.message ?? "It was cancelled");
 }

@@ -128,7 +128,8 @@ function accessFor({ key }: Section, verb: "create" | "delete" | "update", name:
   if (key === "nodes") return { verb: "update", resource: key };
   if (key === "templates")
     return { verb: verb === "delete" ? verb : "update", resource: "node-templates", name };
-  if (key === "views" && verb === "create") return { verb: "update", resource: key, name };
+  if ((key === "flags" || key === "views") && verb === "create")
+    return { verb: "update", resource: key, name };
   // Changing an app is root on its node, as creating one is.
   if (key === "apps" && verb === "update") return { verb: "create", resource: key };
   return verb === "create" ? { verb, resource: key } : { verb, resource: key, name };

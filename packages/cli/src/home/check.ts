@@ -1,6 +1,7 @@
 // Finds what the nodes would refuse, with the features' own checks, against the mesh as it will be after the plan.
 
 import { manifests } from "@pi-controller/catalog/manifests";
+import { contracts } from "@pi-controller/catalog/pictl";
 import type { Caller } from "@pi-controller/cli-kit";
 import { type DeviceInfo, devicesInFormula } from "@pi-controller/device-model";
 import { checkInterlockAmong, checkWiring, infoOf, inOrderOfCreation } from "@pi-controller/devices/checks";
@@ -16,9 +17,11 @@ import { checkFormulas, checkRule, placeProblems } from "@pi-controller/rules/ch
 import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
 import { MAX_VIEWS } from "@pi-controller/views/contract";
+import { checkFlags } from "./check-flags.ts";
 import { checkPins } from "./check-pins.ts";
 import { checkTemplates } from "./check-templates.ts";
 import { checkViews } from "./check-views.ts";
+import { flags } from "./flags.ts";
 import { locationInMesh } from "./location.ts";
 import { nodes as labelledNodes } from "./nodes.ts";
 import { deletedDevices, type Plan, resultOf } from "./plan.ts";
@@ -57,6 +60,8 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
     placement.kind === "cluster" ? `schedules in cluster ${placement.cluster}` : undefined,
   );
   checkCount(components, plan.of(views), MAX_VIEWS, () => "views");
+  checkCount(components, plan.of(flags), contracts.flags().MAX_FLAGS, () => "flags");
+  checkFlags(plan.of(flags), components.problems);
   for (const save of plan.of(labelledNodes).saves.filter(({ before }) => before === undefined))
     components.problems.addField(save, { field: "name", message: "is not a node of this mesh" });
   components.problems.throwIfAny();

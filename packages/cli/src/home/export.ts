@@ -4,6 +4,8 @@ import { parseTypedYaml, plainValue, yamlText } from "@pi-controller/runtime/yam
 import yaml from "yaml";
 import type * as z from "zod";
 import { apps } from "./apps.ts";
+import { clusters } from "./clusters.ts";
+import { flags } from "./flags.ts";
 import { locationInMesh } from "./location.ts";
 import { nodes } from "./nodes.ts";
 import { patientCaller } from "./patient-caller.ts";
@@ -16,22 +18,24 @@ import { views } from "./views.ts";
 /** Text that no parser could read as anything but a string. */
 const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
+const EXPORTED: readonly Section[] = [nodes, clusters, flags, devices, rules, templates, views, jobs, apps];
+/** `--prune` deletes nothing from a section that the file leaves out. Most homes have none of the others. */
+const EXPORTED_IF_EMPTY: readonly Section[] = [devices, rules, jobs];
 
-/** Exports the mesh's labels, devices, rules, templates, views, schedules, services and apps, as a file for which `applyHome` would change nothing. */
+/** Exports the mesh's labels, clusters, flags, devices, rules, templates, views, schedules, services and apps, as a file for which `applyHome` would change nothing. */
 export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const timeZone = await mesh.timeZone();
   const location = await locationInMesh(patientCaller(mesh));
   const home: Record<string, unknown> = { ...(timeZone && { timeZone }), ...(location && { location }) };
   const lists = new Map<string, object[]>();
-  for (const section of [nodes, devices, rules, templates, views, jobs, apps] as readonly Section[]) {
+  for (const section of EXPORTED) {
     const stored = await section.load(patientCaller(mesh));
     const managed = stored.length === 0 ? [] : ((await section.managed?.(patientCaller(mesh))) ?? []);
     const items = stored
       .filter((item) => !managed.includes(item.name) && section.isExported?.(item) !== false)
       .map((item) => section.shortened?.(item) ?? item);
-    // Most homes have none of these, and `--prune` deletes nothing from a section that the file leaves out.
-    if (["apps", "nodes", "templates", "views"].includes(section.key) && items.length === 0) continue;
+    if (items.length === 0 && !EXPORTED_IF_EMPTY.includes(section)) continue;
     const sorted = items.toSorted((one, other) => one.name.localeCompare(other.name, "en"));
     const written = (item: Item) => withNodeNames(withoutDefaults(section, item), nodeNames);
     lists.set(section.key, sorted.filter((item) => !isSequence(item)).map(written));
@@ -65,14 +69,16 @@ function withoutDefaults({ schema }: Section, item: Item): object {
   );
 }
 
-/** Nodes are in `node`, `backupNode`, `when.node`, `actions[].nodes` and `placement.nodes`. Elsewhere, as in a job's `env`, an id is just text. */
+/** Nodes are in `node`, `backupNode`, `when.node`, `actions[].nodes`, `overrides[].node`, `nodes[].node` and `placement.nodes`. Elsewhere, as in a job's `env`, an id is just text. */
 function withNodeNames(item: object, names: ReadonlyMap<string, string>): object {
   const nameOf = (id: string): string => names.get(id) ?? id;
+  const named = (node: object | string) =>
+    typeof node === "string" ? nameOf(node) : withNodeNames(node, names);
   const entries = Object.entries(item).map(([key, value]: [string, unknown]) => {
     if (key === "node" || key === "backupNode") return [key, nameOf(value as string)];
-    if (key === "orWhen" || key === "actions")
+    if (key === "orWhen" || key === "actions" || key === "overrides")
       return [key, (value as object[]).map((part) => withNodeNames(part, names))];
-    if (key === "nodes") return [key, (value as string[]).map(nameOf)];
+    if (key === "nodes") return [key, (value as (object | string)[]).map(named)];
     return [key, key === "when" || key === "placement" ? withNodeNames(value as object, names) : value];
   });
   return Object.fromEntries(entries) as object;
@@ -89,7 +95,7 @@ function readableYaml(home: object): string {
     },
     Scalar(place, scalar) {
       const { value } = scalar;
-      if (place === "key" || typeof value !== "string" || SIMPLE_TEXT.test(value)) return;
+      if ((place === "key" && value !== "<<") || typeof value !== "string" || SIMPLE_TEXT.test(value)) return;
       scalar.type = value.includes("\n") ? "BLOCK_LITERAL" : "QUOTE_DOUBLE";
     },
   });

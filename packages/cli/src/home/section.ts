@@ -13,7 +13,16 @@ export interface Batchable {
 }
 
 export interface Section<Spec extends Item = Item> {
-  readonly key: "apps" | "devices" | "jobs" | "nodes" | "rules" | "templates" | "views";
+  readonly key:
+    | "apps"
+    | "clusters"
+    | "devices"
+    | "flags"
+    | "jobs"
+    | "nodes"
+    | "rules"
+    | "templates"
+    | "views";
   readonly noun: string;
   /** An item, with the ids of nodes in place of their names. It may lack its time zone. */
   readonly schema: z.ZodObject & z.ZodType<Item>;

@@ -46,6 +46,8 @@ import { MeshError, standardUnit } from "@pi-controller/schema";
 import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { apps } from "./apps.ts";
+import { clusters } from "./clusters.ts";
+import { flags } from "./flags.ts";
 import { nodes } from "./nodes.ts";
 import type { Item, Section } from "./section.ts";
 import { instancesOf, templates } from "./templates.ts";
@@ -207,5 +209,15 @@ export const jobs: Section<HomeJob> = {
   remove: (mesh, name) => mesh.call(deleteJob, { id: name }),
 };
 
-/** In the order in which they are saved: rules refer to devices and jobs, templates to labels, and apps take longest. */
-export const sections: readonly Section[] = [nodes, devices, jobs, templates, rules, views, apps];
+/** In the order in which they are saved: rules refer to devices and jobs, templates to labels, and apps and clusters take longest. */
+export const sections: readonly Section[] = [
+  nodes,
+  flags,
+  devices,
+  jobs,
+  templates,
+  rules,
+  views,
+  apps,
+  clusters,
+];

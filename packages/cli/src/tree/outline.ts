@@ -41,7 +41,7 @@ export const outline: Readonly<Record<string, Readonly<Record<string, string>>>>
     views: "Your own choice of tiles and charts, and wall tablets",
     history: "Past readings: history device NAME, node NAME or changes NAME",
     mqtt: "The MQTT broker, for Home Assistant and for devices on MQTT",
-    apply: "Create and update devices, rules, jobs and apps from a file",
+    apply: "Create and update devices, rules, jobs, apps and more from a file",
     export: "Print them as such a file",
   },
   "On this computer": {

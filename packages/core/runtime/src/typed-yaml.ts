@@ -155,7 +155,8 @@ class Converter {
     if (yaml.isScalar(node)) return { ...scalarOf(node, this.#source.text, this.#aliased), line };
     if (yaml.isSeq(node))
       return { kind: "list", line, items: node.items.map((item) => this.convert(item, start)) };
-    return { kind: "map", line, entries: this.#merged(this.#entries(node, start)) };
+    const entries = this.#entries(node, start);
+    return { kind: "map", line, entries: hasMergeKey(node) ? this.#merged(entries) : entries };
   }
 
   #entries({ items }: YAMLMap, start: number): TypedEntry[] {
@@ -194,6 +195,11 @@ class Converter {
     }
     return merged;
   }
+}
+
+/** In quotes, `<<` is an ordinary key. */
+function hasMergeKey({ items }: YAMLMap): boolean {
+  return items.some(({ key }) => yaml.isScalar(key) && key.source === "<<" && key.type === "PLAIN");
 }
 
 /** YAML reads `{ target: 21,5 }` as 21, followed by the key 5 without a value. @returns undefined for any other pair */

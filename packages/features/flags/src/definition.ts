@@ -2,6 +2,7 @@
 import { type Labelled, labelMatcher } from "@pi-controller/roster";
 import { fieldError, MeshError, type NodeId, parseJson, readNumber, yesOrNo } from "@pi-controller/schema";
 import {
+  byPrecedence,
   type FlagDefinition,
   type FlagType,
   type FlagUpdate,
@@ -12,6 +13,8 @@ import {
   MAX_OVERRIDES,
   type Override,
   type OverrideTarget,
+  typeOfFlagValue,
+  withSortedTerms,
 } from "./contract/index.ts";
 
 export interface FlagNode extends Labelled {
@@ -43,7 +46,7 @@ export function withUpdate(current: FlagDefinition | undefined, update: FlagUpda
   const value = readValue(update, knownType) ?? current?.value;
   if (value === undefined) throw invalid("value", "is required for a new flag");
   return checked({
-    type: knownType ?? typeOf(value),
+    type: knownType ?? typeOfFlagValue(value),
     value,
     description: update.description ?? current?.description ?? "",
     overrides: update.overrides === undefined ? (current?.overrides ?? []) : normalized(update.overrides),
@@ -85,17 +88,11 @@ function readValue({ text, value }: GivenValue, type: FlagType | undefined): Fla
   return type === undefined && losesDigits ? text : parsed;
 }
 
-function typeOf(value: FlagValue): FlagType {
-  const type = typeof value;
-  return type === "boolean" || type === "number" || type === "string" ? type : "json";
-}
-
-/** Sorts the terms of a selector, so that each set of labels has one spelling. */
 function readTarget({ labels, node }: OverrideTarget): OverrideTarget {
   if (labels === undefined && node !== undefined) return { node };
   if (labels === undefined || node !== undefined) throw invalid("node", "specify either node or labels");
   labelMatcher(labels, "labels");
-  return { labels: [...new Set(labels.split(","))].toSorted().join(",") };
+  return { labels: withSortedTerms(labels) };
 }
 
 function isSameTarget(one: OverrideTarget, other: OverrideTarget): boolean {
@@ -107,12 +104,6 @@ function normalized(given: readonly Override[]): Override[] {
   const targets = new Set(overrides.map(({ labels, node }) => JSON.stringify([labels, node])));
   if (targets.size < overrides.length) throw invalid("overrides", "must not repeat a node or selector");
   return byPrecedence(overrides);
-}
-
-/** Nodes first, then selectors with more terms. The sort is stable, so ties keep their order. */
-function byPrecedence(overrides: readonly Override[]): Override[] {
-  const specificity = ({ labels }: Override) => labels?.split(",").length ?? Number.MAX_SAFE_INTEGER;
-  return overrides.toSorted((one, other) => specificity(other) - specificity(one));
 }
 
 function checked(definition: FlagDefinition): FlagDefinition {
@@ -131,7 +122,7 @@ function checked(definition: FlagDefinition): FlagDefinition {
 }
 
 function requireType(value: FlagValue, type: FlagType, field: string): void {
-  if (typeOf(value) !== type)
+  if (typeOfFlagValue(value) !== type)
     throw invalid(field, `must be ${EXPECTED[type]}, since the flag's type is ${type}`);
 }
 

@@ -32,7 +32,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "The node reads a number and its text alike",
   ],
   [
-    /^(flag|YAML without).* flags\.\w+ value = "([-\d.e]+|true)"/,
+    /^(flag|YAML without).* flags(\.\w+)? (overrides\.\d+\.)?value = "([-\d.e]+|true)"/,
     "It is JSON, in which such a text needs quotes",
   ],
   [

@@ -28,6 +28,7 @@ export function createMesh(rights?: readonly Rule[]) {
     rules: new Map<string, Stored>(),
     jobs: new Map<string, Stored>(),
     views: new Map<string, Stored>(),
+    flags: new Map<string, Stored>(),
   };
   const writes: string[] = [];
   /** The names in each batch. */
@@ -44,6 +45,7 @@ export function createMesh(rights?: readonly Rule[]) {
     }),
     rules: (rule: Stored) => ruleWithTimeZone(rule as RuleRequest, () => String(timeZone)),
     views: (view: Stored) => view,
+    flags: (flag: Stored) => flag,
     jobs: ({ name, paused, secrets, ...spec }: Stored) => ({
       ...{ id: name, name, kind: "schedule", state: paused ? "paused" : "scheduled" },
       ...{
@@ -60,7 +62,7 @@ export function createMesh(rights?: readonly Rule[]) {
       timeZone = input["timeZone"];
       return { inOtherZones: [] };
     }
-    if (["apps.list", "node-templates.list"].includes(procedure)) return { items: [] };
+    if (["apps.list", "clusters.list", "node-templates.list"].includes(procedure)) return { items: [] };
     if (procedure === "nodes.list") return { items: nodes, nextCursor: null };
     const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
     const items = stored[section];

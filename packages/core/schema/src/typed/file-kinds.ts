@@ -30,7 +30,7 @@ function possibleKinds(keys: ReadonlySet<string>): FileKind[] {
   if (has("classes", "functions", "deployments", "packagename", "classkey")) return ["app"];
   const hasProgram = has("image", "containerimage", "command", "script");
   if (!hasProgram) {
-    if (has("devices", "rules", "views", "jobs", "apps")) return ["home"];
+    if (has("devices", "rules", "views", "jobs", "apps", "flags")) return ["home"];
     if (has("services", "include")) return ["compose"];
     return has("name") && has("all", "server", "agent", "registries", "manifests") ? ["template"] : [];
   }

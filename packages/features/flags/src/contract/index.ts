@@ -15,6 +15,7 @@ import {
 } from "./schemas.ts";
 
 export * from "./schemas.ts";
+export * from "./standard-form.ts";
 
 const path = "/api/v2/flags";
 const valuesPath = "/api/v2/flag-values";

@@ -30,6 +30,7 @@ export async function amend(
   demandSteady(parts, reservation, haltsBefore);
   if (next.mode === record.mode) await save(parts, reservation, amendment);
   else await reconfigure(parts, reservation, { next, amendment, haltsBefore });
+  registry.noteOffPull(reservation);
   if (reservation.phase === "ended") throw leaseExpired(reservation);
   // Only a success feeds the watchdog, because the controller repeats a refused amendment without its user.
   const nowMs = machineTime.uptimeMs();

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { modeOf } from "../../testing/ledger.fixture.ts";
 import { codeOf, OwnerFixture, originOf, wanted } from "../../testing/owner.fixture.ts";
 import { outputConfig, safeStateOf } from "./safe-state.ts";
 
@@ -81,6 +82,17 @@ it("a stop pulls an output with onExpire hold toward off", async () => {
   await machine.reserve({ resource: "GPIO4", mode: { initial: "high" }, onExpire: "hold" });
   await stop();
   expect(machine.level(4)).toBe("low");
+});
+
+it("an output that is amended and then becomes an input ends pulled toward its new off level", async () => {
+  const held = await machine.reserve({ resource: "GPIO17", onExpire: "high" });
+  const { id, mode, powerMilliwatts, ttlMs, watchdogMs } = held.record;
+  const token = held.record.token ?? "";
+  const amendment = { mode, onExpire: "input", powerMilliwatts, ttlMs, watchdogMs } as const;
+  await machine.finish(machine.owner.amend({ id, token, amendment }, originOf()));
+  await machine.finish(machine.owner.setMode(id, { token, mode: modeOf({ kind: "input" }) }, originOf()));
+  await machine.release(held);
+  expect(machine.level(17)).toBe("low");
 });
 
 it("an open drain ends pulled up, because it is off when it sinks no current", async () => {

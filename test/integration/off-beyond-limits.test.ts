@@ -60,6 +60,12 @@ describe.each(["user", "address"])("beyond the rate limit of one %s", (sender) =
     expect(await statuses("PUT", path, writeOf(held(), off))).toEqual([200]);
   });
 
+  it("the look-up of one output passes, but not that of all", async () => {
+    for (const path of [`pins/${led.id}`, "pins?name=led", "pins?node=pi-a&resource=GPIO17", "devices/lamp"])
+      expect(await statuses("GET", `/api/v2/${path}`, undefined), path).toEqual([200]);
+    expect(await statuses("GET", "/api/v2/pins?node=pi-a", undefined)).toContain(429);
+  });
+
   it("a batch switches off, and its other writes are refused", async () => {
     const writes = [led, relay].map((held) => ({ id: held.id, ...writeOf(held, "low") }));
     const seen = await outcomes(async () => {
@@ -138,23 +144,26 @@ describe.each(["user", "address"])("beyond the rate limit of one %s", (sender) =
     ]);
   });
 
-  it.each(["devices set lamp off", "pins set pi-a GPIO17 low", "pins stop pi-a", "pins stop-all"])(
-    "pictl %s passes during a flood",
-    async (command) => {
-      let isFlooding = true;
-      const flood = async () => {
-        while (isFlooding) await peer.request("/api/v2/nodes");
-      };
-      const flooding = flood();
-      const env = {
-        HOME: cleanup.temporaryDirectory(),
-        PATH: process.env.PATH,
-        PICTL_URL: peer.url,
-        PICTL_TOKEN: peer.access.apiToken,
-      };
-      const running = promisify(execFile)(join(bundleDirectory, "pictl"), command.split(" "), { env });
-      await expect(running.finally(() => (isFlooding = false))).resolves.toBeDefined();
-      await flooding;
-    },
-  );
+  it.each([
+    "devices set lamp off",
+    "devices set Lamp off",
+    "pins set pi-a GPIO17 low",
+    "pins stop pi-a",
+    "pins stop-all",
+  ])("pictl %s passes during a flood", async (command) => {
+    let isFlooding = true;
+    const flood = async () => {
+      while (isFlooding) await peer.request("/api/v2/nodes");
+    };
+    const flooding = flood();
+    const env = {
+      HOME: cleanup.temporaryDirectory(),
+      PATH: process.env.PATH,
+      PICTL_URL: peer.url,
+      PICTL_TOKEN: peer.access.apiToken,
+    };
+    const running = promisify(execFile)(join(bundleDirectory, "pictl"), command.split(" "), { env });
+    await expect(running.finally(() => (isFlooding = false))).resolves.toBeDefined();
+    await flooding;
+  });
 });

@@ -8,7 +8,6 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { clearStop, clearStopOfAll } from "@pi-controller/client/routes";
-import { isOffValue } from "@pi-controller/hardware/schemas";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { Reservations } from "@pi-controller/pins/cli";
 import { MeshError } from "@pi-controller/schema";
@@ -25,7 +24,6 @@ import { fieldsOf, type InputFields } from "./input/fields.ts";
 import { readInput } from "./input/read-input.ts";
 import type { Names } from "./input/read-value.ts";
 import { withSelector } from "./input/selector.ts";
-import { refuseLateOn } from "./late-writes.ts";
 import { report } from "./outcome/report.ts";
 import { localeOf } from "./output/locale.ts";
 import { watch } from "./watch.ts";
@@ -76,7 +74,6 @@ export async function runProcedure(
     terminal.keepOutputPrivate?.();
   const staysOnNode = optionsOf(procedure.name).waitFor !== undefined;
   const mesh = new MeshSession(env, line.common.context, {
-    insists: procedure.turnsOff !== undefined,
     staysOnNode,
     streams: isWatching,
     terminal,
@@ -151,14 +148,9 @@ async function confirmedInput({
   const prefersQueue =
     typed.words.at(-1) === "release" && flags.force?.at(-1) !== true && typed.file === undefined;
   const reservations = new Reservations({ mesh, terminal, prefersQueue });
-  const writesAreOff = new Map<string, boolean>();
   const names: Names = {
     id: (kind, text, node) => mesh.names.id(kind, text, node),
-    async reservation(text, value) {
-      const found = await reservations.find(text, value);
-      if (value !== undefined) writesAreOff.set(found.id, isOffValue(found, value));
-      return found;
-    },
+    reservation: (text, value) => reservations.find(text, value),
     timeZone: mesh.timeZone,
   };
   const confirmation = new Confirmation(
@@ -190,7 +182,6 @@ async function confirmedInput({
     const { warnOfRestart } = await import("./restarting-nodes.ts");
     await warnOfRestart({ client: mesh, terminal }, String(input["id"]));
   }
-  await refuseLateOn({ mesh, procedure }, input, writesAreOff);
   return (await confirmation.confirm(input)) ? input : undefined;
 }
 

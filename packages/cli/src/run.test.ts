@@ -3,9 +3,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { json } from "node:stream/consumers";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
-import { gpioView } from "@pi-controller/pins/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { run } from "./run.ts";
 
@@ -115,55 +113,6 @@ it("links an error to the manual on the node that it talks to", async () => {
   const { notes, terminal } = testTerminal();
   expect(await run(["mesh", "locks", "list"], { terminal, env: { PICTL_CONFIG: loggedIn(url) } })).toBe(1);
   expect(notes).toEqual(["Too few voters\n", `Help: ${url}/manual/guides/locks.html#voters\n`]);
-});
-
-it.each([
-  ["input", "low", true],
-  ["input", "high", false],
-  ["high", "high", true],
-  ["high", "low", false],
-])(
-  "writes after a wait for the rate limit only to switch off: onExpire %s, %s",
-  async (onExpire, level, isSent) => {
-    const view = { ...gpioView(0), onExpire };
-    const refusal = { type: "about:blank", title: "x", status: 429, detail: "Too many", correlationId: "1" };
-    const methods: unknown[] = [];
-    const { url } = await listening(
-      createServer((request, answer) => {
-        const isRefused = methods.push(request.method) === 1;
-        const body = isRefused ? { ...refusal, code: "RESOURCE_EXHAUSTED", reason: "RATE_LIMITED" } : view;
-        answer
-          .writeHead(isRefused ? 429 : 200, { "content-type": "application/json" })
-          .end(JSON.stringify(body));
-      }),
-    );
-    const { notes, terminal } = testTerminal();
-    await run(["pins", "set", view.id, level], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
-    expect([methods.includes("PUT"), notes.join("").includes("Too many")]).toEqual([isSent, !isSent]);
-  },
-);
-
-it("sends only a batch's writes of off after a wait for the rate limit", async () => {
-  const views = [gpioView(0), gpioView(1)] as const;
-  const refusal = { status: 429, code: "RESOURCE_EXHAUSTED", reason: "RATE_LIMITED", detail: "Too many" };
-  const sent: Promise<unknown>[] = [];
-  let requests = 0;
-  const { url } = await listening(
-    createServer((request, answer) => {
-      if (request.method === "POST") sent.push(json(request));
-      const view = views.find(({ id }) => decodeURIComponent(request.url ?? "").includes(id));
-      const [status, body] =
-        ++requests === 1
-          ? [429, { ...refusal, type: "about:blank", title: "x", correlationId: "1" }]
-          : [200, view ?? { results: [] }];
-      answer.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
-    }),
-  );
-  const { notes, terminal } = testTerminal();
-  const writes = [`${views[0].id},value=high`, `${views[1].id},value=low`];
-  await run(["pins", "set-batch", ...writes], { terminal, env: { PICTL_CONFIG: loggedIn(url) } });
-  expect(await Promise.all(sent)).toMatchObject([{ writes: [{ id: views[1].id }] }]);
-  expect(notes.join("")).toContain("Only the writes that switch off were sent");
 });
 
 async function listening(server: Server) {

@@ -8,7 +8,6 @@ import { once } from "../once.ts";
 import { addAdvice, isConnectionError } from "./advice.ts";
 import { type ConnectOptions, connectTo } from "./connect.ts";
 import { type Connection, settingsFile } from "./contexts.ts";
-import { insist } from "./insist.ts";
 import { forgetLastCheck, liveConnectionOf } from "./known-nodes.ts";
 
 interface SessionOptions extends ConnectOptions {
@@ -22,18 +21,14 @@ export class MeshSession implements Mesh {
   readonly client: () => Promise<Client>;
   /** Makes the next command ask for the nodes and the root, because they may have changed. */
   readonly forgetLastCheck: () => Promise<void>;
-  /** The refusal of a rate limit that has held the command up, if it insists. */
-  heldUpBy: MeshError | undefined;
-  readonly #insists: boolean;
   readonly #connection: () => Promise<Connection>;
 
   /** @param context the value of `--context` */
   constructor(
     env: NodeJS.ProcessEnv,
     context: string | undefined,
-    { insists = false, terminal, ...options }: SessionOptions & { readonly insists?: boolean } = {},
+    { terminal, ...options }: SessionOptions = {},
   ) {
-    this.#insists = insists;
     const prompt = terminal?.isInteractive === true && {
       onCodeNeeded: async (password: string | undefined): Promise<void> =>
         (await import("@pi-controller/access/cli")).verifyCode(this, { env, terminal }, password),
@@ -43,7 +38,7 @@ export class MeshSession implements Mesh {
     this.client = once(async () => connectTo(await this.#connection(), { ...options, ...prompt }));
   }
 
-  readonly call: Mesh["call"] = (...args) => this.#send(async () => (await this.client()).call(...args));
+  readonly call: Mesh["call"] = async (...args) => (await this.client()).call(...args);
   readonly relay: Mesh["relay"] = async (...args) => (await this.client()).relay(...args);
   readonly upload: Mesh["upload"] = async (...args) => (await this.client()).upload(...args);
   readonly download: Mesh["download"] = async (...args) => (await this.client()).download(...args);
@@ -73,14 +68,7 @@ export class MeshSession implements Mesh {
     const { userName } = await this.#connection();
     // Without a login, only the node knows what it calls the Unix user.
     if (userName !== "") return userName;
-    return (await this.#send(async () => (await this.client()).session.status())).principal?.userName;
-  }
-
-  #send<T>(request: () => Promise<T>): Promise<T> {
-    if (!this.#insists) return request();
-    return insist(request, (refusal) => {
-      this.heldUpBy = refusal;
-    });
+    return (await (await this.client()).session.status()).principal?.userName;
   }
 
   async peerUrl(): Promise<string> {

@@ -1,6 +1,6 @@
-import type { Caller } from "@pi-controller/cli-kit";
-import { listDevices } from "@pi-controller/devices/contract";
-import { MeshError } from "@pi-controller/schema";
+import { type Caller, isRateLimited } from "@pi-controller/cli-kit";
+import { getDevice, listDevices } from "@pi-controller/devices/contract";
+import { MeshError, slugOf } from "@pi-controller/schema";
 
 /**
  * The name of the device that has this display name, in any case.
@@ -9,9 +9,13 @@ import { MeshError } from "@pi-controller/schema";
  * @throws MeshError INVALID_ARGUMENT if several have it
  */
 export async function deviceNameOf(client: Caller, text: string): Promise<string> {
-  const { items } = await client.call(listDevices, {}).catch((error: unknown) => {
+  const { items } = await client.call(listDevices, {}).catch(async (error: unknown) => {
     if (error instanceof MeshError && error.code === "PERMISSION_DENIED") return { items: [] };
-    throw error;
+    if (!isRateLimited(error)) throw error;
+    // No limit refuses the look-up of one device, and most names are made from the display name.
+    const device = await client.call(getDevice, { name: slugOf(text) }).catch(() => undefined);
+    if (device === undefined || fold(device.displayName) !== fold(text)) throw error;
+    return { items: [device] };
   });
   if (items.some(({ name }) => name === text)) return text;
   const names = items

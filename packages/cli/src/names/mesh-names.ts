@@ -3,13 +3,13 @@ import {
   type CatalogQuery,
   didYouMean,
   type Entry,
+  isRateLimited,
   labelOf,
   matching,
   type NameCatalog,
   type NameLookup,
 } from "@pi-controller/cli-kit";
 import { MeshError, slugOf } from "@pi-controller/schema";
-import { isRateLimited } from "../connection/insist.ts";
 import { findCatalog } from "../features.ts";
 
 /** Translates between the names that people use and the ids that the API takes. Each list is fetched once. */

@@ -52,6 +52,7 @@ export { parseErrorText, parseWords, switchesOf } from "./parse-words.ts";
 export { askPassword, PASSWORD_VARIABLE } from "./password.ts";
 export { numberedLines, plainText } from "./plain-text.ts";
 export { needsTimeZone, readTime } from "./points-in-time.ts";
+export { isRateLimited } from "./rate-limit.ts";
 export { pathFrom, readBytes, readText, readTextFile, unreadableFile } from "./read-text-file.ts";
 export { exitCodeOfSignal, type TerminationSignal, trappingSignals } from "./signals.ts";
 export { plainSwitches } from "./switches.ts";

@@ -99,9 +99,10 @@ export class Dispatcher implements Procedures {
 
   turnsOff(definition: ProcedureDefinition, input: unknown): boolean {
     if (definition.isUrgent === true) return true;
-    if (definition.turnsOff === undefined) return false;
+    const isSpared = definition.turnsOff ?? definition.findsOutput;
+    if (isSpared === undefined) return false;
     const { data } = definition.input.safeParse(input);
-    if (data === undefined || !definition.turnsOff(data)) return false;
+    if (data === undefined || !isSpared(data)) return false;
     return this.#implementations.get(definition.name)?.turnsOff?.(data) !== false;
   }
 

@@ -161,6 +161,8 @@ export interface ProcedureDefinition<
    * waits its turn if this returns true. `Implementation.turnsOff` can narrow that down, by state that only the peer has.
    */
   turnsOff?(this: void, input: z.infer<Input>): boolean;
+  /** For a read that can name one output. A client needs it before it switches that output off, so it waits its turn too. */
+  findsOutput?(this: void, input: z.infer<Input>): boolean;
   /**
    * A long poll: each call waits for changes since the previous one. The input includes the fields of `pollSchema`, and the
    * output is a `Batch`. Over HTTP it is a WebSocket, or server-sent events.

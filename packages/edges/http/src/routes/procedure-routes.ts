@@ -174,7 +174,7 @@ function specOf(definition: ProcedureDefinition, http: HttpBinding): RequestSpec
       withForce,
       allUsersRight,
       isUrgent,
-      mayTurnOff: isUrgent ?? (definition.turnsOff && true),
+      mayTurnOff: isUrgent ?? ((definition.turnsOff ?? definition.findsOutput) && true),
       isSecret,
       isFrequent,
       isSampled,

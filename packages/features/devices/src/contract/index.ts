@@ -120,6 +120,7 @@ export const getDevice = procedure({
   input: z.strictObject({ name, node: whichNode }),
   output: deviceSchema,
   right: { verb: "get", resource: "devices", name: "name" },
+  findsOutput: () => true,
   isRevised: true,
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: `${path}/{name}` },

@@ -1,4 +1,11 @@
-import { ArgumentsError, type Mesh, type NameLookup, plainText, type Terminal } from "@pi-controller/cli-kit";
+import {
+  ArgumentsError,
+  isRateLimited,
+  type Mesh,
+  type NameLookup,
+  plainText,
+  type Terminal,
+} from "@pi-controller/cli-kit";
 import {
   type GpioValue,
   type GpioView,
@@ -66,8 +73,7 @@ export class Reservations {
     const { mesh, prefersQueue, terminal } = this.#components;
     const node = await mesh.names.id("node", nodeName);
     const { items } = await mesh.call(listReservations, { node, resource });
-    const userName = items.length === 0 ? undefined : await mesh.userName();
-    const own = items.filter(({ holder }) => holder.userName === userName);
+    const own = items.length === 0 ? [] : await this.#ownOf(items);
     const isGranted = ({ state }: GpioView) => state === "granted";
     const held = own.find(isGranted);
     if (held !== undefined) return held;
@@ -87,6 +93,17 @@ export class Reservations {
       `You now hold ${resource} of ${name}. To release it: pictl pins release ${name} ${resource}\n`,
     );
     return reserved;
+  }
+
+  /** A rate limit must not keep a pin from being switched off, so all count as the user's own then. The node checks the holder anyway. */
+  async #ownOf(items: readonly GpioView[]): Promise<readonly GpioView[]> {
+    try {
+      const userName = await this.#components.mesh.userName();
+      return items.filter(({ holder }) => holder.userName === userName);
+    } catch (error) {
+      if (isRateLimited(error)) return items;
+      throw error;
+    }
   }
 }
 

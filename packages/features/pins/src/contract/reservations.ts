@@ -42,6 +42,7 @@ export const listReservations = procedure({
   output: gpioPageSchema,
   returns: "One page of reservations",
   right: pinRight("list"),
+  findsOutput: ({ name, node, resource }) => (name ?? (node && resource)) !== undefined,
   errors: [],
   http: { method: "GET", path: pins, fromOtherNodes: true },
 });
@@ -81,6 +82,7 @@ export const getReservation = procedure({
   output: gpioViewSchema,
   returns: "The reservation",
   right: reservationRight("get"),
+  findsOutput: () => true,
   errors: ["NOT_FOUND", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "GET", path: `${pins}/{id}` },

@@ -6,7 +6,7 @@ import { MeshError } from "@pi-controller/schema";
 import { expect, it, vi } from "vitest";
 import { confirmClearing } from "./clearing-stops.ts";
 
-const held = { source: "stop", text: "a safety stop is active" };
+const held = { source: "stop", text: "outputs are stopped" };
 const wanted = { ...held, overruled: { text: "thermostat frost wants it on", value: 1 } };
 const output = (name: string, node: string, state: object) => ({
   name,

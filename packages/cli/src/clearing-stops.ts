@@ -121,6 +121,6 @@ async function programLines(
   return [
     PROGRAMS_HEADING,
     ...programs.flatMap(({ lines }) => lines.map((line) => `  ${line}`)),
-    "To prevent that, end them first, or give their node a stop of its own with pictl pins stop NODE.",
+    "If a program does, end it first, or give its node a stop of its own with pictl pins stop NODE.",
   ];
 }

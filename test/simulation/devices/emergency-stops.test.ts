@@ -71,7 +71,7 @@ describe("off during an emergency stop", () => {
 });
 
 describe("an output that an emergency stop has switched off", () => {
-  const LEFT_OFF = [expect.stringContaining("It was on before a safety stop")];
+  const LEFT_OFF = [expect.stringContaining("It was on before outputs were stopped")];
   const COOLERS = [WIRED, PLUG].map((each) => ({ ...each, class: "cooler" }) as const);
   const texts = async (home: Home) => (await home.problems()).map(({ text }) => text);
 

@@ -97,13 +97,13 @@ describe("a heater whose sensor is on the same broker", () => {
     expect(home.broker.sent.filter((message) => message.includes("TimedPower"))).toHaveLength(1);
   });
 
-  it("does not blame a safety stop for an outage", async () => {
+  it("does not blame a stop for an outage", async () => {
     const { home } = await heatedTank({}, 0);
     const reasons: unknown[] = [];
     home.directory().watchLocal((_name, { reason }) => void reasons.push(reason?.text));
     await loseBroker(home, 100_000);
     await home.run(60_000);
-    expect(reasons.join()).not.toContain("safety stop");
+    expect(reasons.join()).not.toMatch(/outputs (are|were) stopped/);
   });
 
   it("names its block when it refuses an on, although it has not confirmed the off", async () => {

@@ -189,9 +189,7 @@ describe("a thermostat device", () => {
     const home = await roomWith({ target: 20 });
     await home.call(stopPins, { id: nodeIdOf(0), reason: "test" });
     await home.run(2_000);
-    expect((await home.state("climate")).reason?.overruled?.text).toBe(
-      "heater is off: a safety stop is active",
-    );
+    expect((await home.state("climate")).reason?.overruled?.text).toBe("heater is off: outputs are stopped");
     await home.call(clearStop, { id: nodeIdOf(0) });
     await home.run(2_000);
     expect(isOn(home)).toBe(true);

@@ -115,7 +115,7 @@ function actorText({ type, name }: Actor): string {
     mqtt: "over MQTT",
     timer: "by its timer",
     restart: "after a restart",
-    stop: "by a safety stop",
+    stop: "by a stop of outputs",
   };
   return texts[type];
 }

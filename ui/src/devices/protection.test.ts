@@ -37,7 +37,7 @@ it("shows when a lift ends instead of the block", () => {
 });
 
 it("shows an emergency stop before a block", () => {
-  expect(surpriseOf("switch", stateWith({}, { status: "stopped" }))).toEqual(["by a safety stop"]);
+  expect(surpriseOf("switch", stateWith({}, { status: "stopped" }))).toEqual(["by a stop of outputs"]);
 });
 
 it("does not hide that a blocked output is still on", () => {

@@ -4,7 +4,7 @@ import { afterStop, unknownNodesText } from "./after-stop.ts";
 
 const output = (nodeName: string, status: DeviceState["status"], reason?: DeviceState["reason"]) =>
   ({ kind: "switch", nodeName, state: { status, values: {}, reason } }) as const;
-const stop = { source: "stop", text: "a safety stop is active" };
+const stop = { source: "stop", text: "outputs are stopped" };
 const wanted = { ...stop, overruled: { text: "thermostat frost wants it on", value: 1 } };
 
 it("lists the stopped outputs that something wants on", () => {

@@ -1,7 +1,7 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { NodeGpio } from "./contract/index.ts";
 
-export const PROGRAMS_HEADING = "These programs may drive their outputs at once:";
+export const PROGRAMS_HEADING = "Whoever holds or has asked for these pins may drive them at once:";
 
 export interface NodePrograms {
   readonly id: NodeId;

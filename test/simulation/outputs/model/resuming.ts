@@ -63,7 +63,7 @@ export function recallRun(
     if (run.condition === "fired" && describesState(rule))
       Object.assign(run, { restores: "awaited", wasSkipped: old.wasSkipped && old.restores !== "due" });
   }
-  // Durations count on through a planned restart, unless a safety stop or a full card has lost the snapshots.
+  // Durations count on through a planned restart, unless a stop or a full card has lost the snapshots.
   const isPlanned = old.outage?.how === "restart" && old.outage.bootId === state.bootId;
   const countsOn = (): boolean => isPlanned && askOnce(state, "do durations count on", either);
   const firesAtMs = old.firesAtMs ?? old.resumed?.firesAtMs;

@@ -58,7 +58,7 @@ it.each<[string, Actor]>([
   ["MQTT", { type: "mqtt" }],
   ["time limit", { type: "timer" }],
   ["restart", { type: "restart" }],
-  ["safety stop", { type: "stop" }],
+  ["a stop of outputs", { type: "stop" }],
 ])("names an actor as %s", (text, actor) => {
   expect(describeActor(actor)).toBe(text);
 });

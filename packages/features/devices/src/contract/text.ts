@@ -24,7 +24,7 @@ export function describeActor({ isSequence, isThermostat, name, type }: Actor): 
     mqtt: "MQTT",
     timer: name ?? "time limit",
     restart: "restart",
-    stop: "safety stop",
+    stop: "a stop of outputs",
   };
   return causes[type];
 }

@@ -103,7 +103,7 @@ export const LEFT_OFF = {
   wasOn: "It was on before its node restarted, and has not been switched on again",
   withoutClass:
     "It was on before its node restarted, and has not been switched on again. If it is safe for it to come back by itself, give it a class such as cooler or outlet",
-  stopped: "It was on before a safety stop, and has not been switched on again",
+  stopped: "It was on before outputs were stopped, and has not been switched on again",
   unexplained:
     "It is off, and nothing here says why. A restart or upgrade of its node may have switched it off",
   restart:

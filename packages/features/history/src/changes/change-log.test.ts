@@ -76,7 +76,7 @@ describe("what is listed", () => {
     ]);
   });
 
-  it("does not blame a safety stop for an output that comes back off after an outage", async () => {
+  it("does not blame a stop for an output that comes back off after an outage", async () => {
     const node = await started();
     const cause = { changedBy: { type: "stop" }, changedAt: iso(START_MS) } as const;
     node.changes.record(lamp, { status: "unknown", values: {}, problem: "Lost the connection" });

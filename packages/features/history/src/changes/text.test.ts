@@ -28,7 +28,7 @@ it("does not call a trip of the output guard an emergency stop", () => {
   const tripped = { status: "stopped", values: {}, note: "The output guard has switched it off" } as const;
   expect(changeText(tripped, working, lamp)).toBe("Stopped for safety");
   expect(causeText(tripped, WORDING)).toBe(tripped.note);
-  expect(changeText(working, tripped, lamp)).toBe("Safety stop ended");
+  expect(changeText(working, tripped, lamp)).toBe("Outputs no longer stopped");
 });
 
 it("calls an emergency stop by its name", () => {

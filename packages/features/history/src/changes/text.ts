@@ -29,7 +29,7 @@ const STATUS_TEXTS = {
 const RESUMED_TEXTS = {
   failed: "Working again",
   emergency: "Emergency stop cleared",
-  stopped: "Safety stop ended",
+  stopped: "Outputs no longer stopped",
   offline: "Node started",
   removed: "Recording started",
 } as const;
@@ -69,7 +69,7 @@ export function causeText({ by, note }: Snapshot, { describeActor }: Wording): s
   return by.type === "restart" ? "after a restart" : `by ${describeActor(by)}`;
 }
 
-/** All safety stops are stored with one status, so only the note tells them apart. Its end may be cut off. */
+/** All stops of outputs are stored with one status, so only the note tells them apart. Its end may be cut off. */
 function isEmergencyStop(snapshot: Snapshot | undefined): boolean {
   return snapshot?.status === "stopped" && snapshot.note?.startsWith("Outputs were stopped at ") === true;
 }

@@ -22,7 +22,7 @@ const reservationColumns: readonly Column<GpioView>[] = [
   { title: "Mode", of: ({ mode }) => mode.kind },
   {
     title: "Value",
-    of: ({ observed, state }) => (state === "waiting" ? "waiting" : valueText(observed.value)),
+    of: ({ observed, state }) => (state === "waiting" ? "waiting" : valueCell(observed.value)),
   },
   { title: "Held by", of: (view) => shownHolder(view).who },
   { title: "Name", of: (view) => shownHolder(view).name },
@@ -91,6 +91,12 @@ function leaseText({ expiresAt, remainingMs, ttlMs }: GpioView): string {
   if (ttlMs === null) return "never";
   const leftMs = remainingMs ?? Math.min(ttlMs, Date.parse(expiresAt ?? "") - Date.now());
   return leftMs >= 0 ? `${Math.ceil(leftMs / 1_000)}s` : "unknown";
+}
+
+/** Tells a pin that a stop has switched off from one that its holder has. */
+export function valueCell(observed: Observed | null): string | null {
+  const hasValue = observed?.fault === null && (observed.level ?? observed.dutyCycle) !== null;
+  return hasValue && observed.stopped ? `${valueText(observed)} (by a stop)` : valueText(observed);
 }
 
 export function valueText(observed: Observed | null): string | null {

@@ -52,7 +52,7 @@ export class DurableSequence {
   #finishing: { readonly devices: readonly string[]; readonly wait: Wait } | undefined;
   /** When the latest actions ran, in ms since 1970 and on the monotonic clock. */
   #stepped = { wallMs: 0, wasTimeKnown: false, atMs: 0 };
-  /** The run's effects may lack commands: it began during a safety stop, or under a peer that did not pass them on. */
+  /** The run's effects may lack commands: it began during a stop, or under a peer that did not pass them on. */
   #lacksEffects = false;
   /** Outputs that were told to go off at the start. They cannot save that until they have their pins. */
   #goingOff: readonly string[] = [];

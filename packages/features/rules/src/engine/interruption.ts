@@ -21,7 +21,7 @@ interface Components extends Pick<EngineComponents, "allSpecs" | "clock" | "devi
 }
 
 export const RESTARTED = "Its node restarted before the last action";
-export const STOPPED = "A safety stop ended its remaining actions";
+export const STOPPED = "Its remaining actions ended when outputs were stopped";
 export const OLD_CARD = "Its node started from an old copy of its card";
 
 /** How long it waits for the time or its devices before it tells people. A pause goes on waiting afterwards. */
@@ -36,7 +36,7 @@ export class Interruption {
   readonly #timer: SingleTimer;
   readonly #patience: SingleTimer;
   readonly #outputs: readonly string[];
-  /** Undefined during a safety stop. Clearing that must not start an output, so only the next peer can go on. */
+  /** Undefined during a stop. Clearing that must not start an output, so only the next peer can go on. */
   readonly #past: Past | undefined;
   /** Commands from this time on, by the monotonic clock, are newer than the run. */
   readonly #sinceMs: number;

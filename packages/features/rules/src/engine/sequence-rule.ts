@@ -256,7 +256,7 @@ export class SequenceRule implements RunningRule {
     this.#report();
   }
 
-  /** A safety stop ends it if that holds one of its outputs, or ends a sequence among them. */
+  /** A stop ends it if that holds one of its outputs, or ends a sequence among them. */
   #watchOutputs(): Unsubscribe {
     const running = new Set<string>();
     return this.#guard.watch(this.#components.devices, (state, output) => {
@@ -269,7 +269,7 @@ export class SequenceRule implements RunningRule {
     });
   }
 
-  /** A sequence that is idle shows no safety stop, and this run would start it once the stop is cleared. */
+  /** A sequence that is idle shows no stop, and this run would start it once the stop is cleared. */
   #watchInnerOutputs(): void {
     const { allSpecs, devices } = this.#components;
     const hasInner = this.#outputs.some((output) => devices.get(output)?.kind === "sequence");
@@ -319,7 +319,7 @@ export class SequenceRule implements RunningRule {
     this.#begin({ run: newId(), onset, changedBy: by });
   }
 
-  /** One of its outputs, on any node, that a safety stop holds. */
+  /** One of its outputs, on any node, that a stop holds. */
   #stoppedOutput(): string | undefined {
     return outputsOf(this.#spec).find(
       (output) => this.#components.devices.stateOf(output).status === "stopped",

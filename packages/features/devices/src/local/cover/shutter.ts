@@ -29,7 +29,11 @@ const REPORT_EVERY_MS = 1_000;
 /** After a longer gap between two reports, the output guard may have ended the run at any time. */
 const STALL_MS = 3_000;
 const DIRECTIONS = ["opening", "closing"] as const;
-const BY_STOP: Cause = { by: { type: "stop" }, source: "stop", text: "a safety stop ended its movement" };
+const BY_STOP: Cause = {
+  by: { type: "stop" },
+  source: "stop",
+  text: "its movement ended when outputs were stopped",
+};
 const BY_FAULT: Cause = { by: undefined, source: "stop", text: "it had a fault while it was moving" };
 const BY_DETACHING: Cause = {
   by: undefined,

@@ -26,7 +26,11 @@ const MAX_REPEATS = 2;
 const MAX_REPEAT_DELAY_MS = 60_000;
 /** Nothing announces the end of an emergency stop. */
 const CHECK_STOP_MS = 1_000;
-const BY_STOP: Cause = { by: { type: "stop" }, source: "stop", text: "a safety stop ended its movement" };
+const BY_STOP: Cause = {
+  by: { type: "stop" },
+  source: "stop",
+  text: "its movement ended when outputs were stopped",
+};
 const BY_OTHERS: Cause = { by: { type: "mqtt" }, source: "command", text: "set by MQTT" };
 
 /** A cover that runs its own motor. This class holds what is wanted of it, and repeats that until its reports agree. */

@@ -359,7 +359,7 @@ function asOverruled(wish: Decision): Decision {
 /** The reason for a value that an actor has set. */
 export function describeCommand(by: Actor): Pick<Decision, "source" | "text"> {
   if (by.type === "restart") return { source: "restart", text: "its node restarted" };
-  if (by.type === "stop") return { source: "stop", text: "a safety stop switched it off" };
+  if (by.type === "stop") return { source: "stop", text: "it went off when outputs were stopped" };
   if (by.type === "timer") return { source: "time-limit", text: "its time ran out" };
   return { source: "command", text: `set by ${describeActor(by)}` };
 }

@@ -24,7 +24,7 @@ export function isEmergencyStop(outage: Outage | undefined): boolean {
 }
 
 /** By the status of the outage. Each completes "Off: ". */
-export const OUTAGE_REASONS = { stopped: "a safety stop is active", failed: "it had a fault" } as const;
+export const OUTAGE_REASONS = { stopped: "outputs are stopped", failed: "it had a fault" } as const;
 
 /** An output's pin, and what is known about it. During an outage it counts as off, so that it never jumps back on by itself. */
 export class OutputPin {

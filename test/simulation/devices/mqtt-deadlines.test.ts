@@ -123,3 +123,52 @@ describe.each<[string, Partial<TasmotaPlug>]>([
     expect(plug.pulseSeconds).toBe(0);
   });
 });
+
+describe("a Zigbee heater that shares its power-on setting with a relay that is on", () => {
+  const address = { zigbee2mqtt: "relays" };
+
+  /** @param other the settings of that relay, if it is a device */
+  async function homeWith(other?: Partial<DeviceSettings>) {
+    const home = await Home.start();
+    const device = { state_l1: "OFF", state_l2: "ON", power_on_behavior: "previous" };
+    const report = () => home.broker.publish("zigbee2mqtt/relays", device);
+    home.broker.attach({
+      onMessage(topic, payload) {
+        if (topic === "zigbee2mqtt/relays/set") Object.assign(device, JSON.parse(payload));
+        if (topic.startsWith("zigbee2mqtt/relays/")) report();
+      },
+    });
+    await home.add(name, { kind: "switch", class: "heater", mqtt: { ...address, part: "l1", timer: true } });
+    if (other) await home.add("other", { kind: "switch", mqtt: { ...address, part: "l2" }, ...other });
+    await home.run(2 * MINUTE_MS);
+    return { device, home, report };
+  }
+
+  it.each<[string, Partial<DeviceSettings> | undefined, string]>([
+    ["an outlet", { class: "outlet" }, "off"],
+    ["a device without a class", {}, "previous"],
+    ["unknown", undefined, "previous"],
+  ])("starts off only if a node restores that relay: %s", async (_, other, setting) => {
+    expect((await homeWith(other)).device.power_on_behavior).toBe(setting);
+  });
+
+  it("has that outlet switched on again after the device's power cut", async () => {
+    const { device, home, report } = await homeWith({ class: "outlet" });
+    device.state_l2 = "OFF";
+    home.broker.publish("zigbee2mqtt/bridge/event", {
+      type: "device_announce",
+      data: { friendly_name: "relays" },
+    });
+    report();
+    await home.run(MINUTE_MS);
+    expect(device).toMatchObject({ state_l1: "OFF", state_l2: "ON" });
+  });
+
+  it("has that outlet switched on again after a power cut of the whole house", async () => {
+    const { device, home } = await homeWith({ class: "outlet" });
+    await home.run(60 * MINUTE_MS);
+    await home.reboot(async () => void (device.state_l2 = "OFF"), "power cut");
+    await home.run(MINUTE_MS);
+    expect(device).toMatchObject({ state_l1: "OFF", state_l2: "ON" });
+  });
+});

@@ -57,6 +57,13 @@ export function comesBack(settings: DeviceSettings): boolean {
   );
 }
 
+/** Whether its node decides on a plug after a power cut, so that it does not depend on the plug's own power-on setting. */
+export function hasRestartPolicy(settings: DeviceSettings): boolean {
+  return (
+    settings.afterRestart !== undefined || comesBack(settings) || failsSafe(settings, { isRegulated: false })
+  );
+}
+
 /** An output's `afterRestart`, or its default. For a plug, see also `keepsOwnState`. */
 export function afterRestartOf(settings: DeviceSettings): NonNullable<DeviceSettings["afterRestart"]> {
   const { afterRestart, mqtt, pulseMs, virtual } = settings;

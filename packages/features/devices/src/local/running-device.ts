@@ -9,6 +9,7 @@ import {
 import type { Deadline } from "@pi-controller/device-model/snapshot";
 import { abortable, SerialQueue, SingleTimer, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { fieldError, MeshError } from "@pi-controller/schema";
+import type { DeviceCatalog } from "../catalog.ts";
 import { isOutput, type ReportedValues } from "../contract/index.ts";
 import type { DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
@@ -36,6 +37,7 @@ export interface RunningDeviceComponents
   extends Omit<RunnerComponents, "createPart" | "report" | "saved">,
     Pick<DevicesPorts, "broker" | "pins"> {
   readonly saved: RunnerComponents["saved"] & MeteringComponents["saved"];
+  readonly catalog: Pick<DeviceCatalog, "all">;
   readonly reservations: Pick<Reservations, "hold" | "holdAll">;
   readonly report: (device: DeviceRecord, state: DeviceState, before: DeviceState) => void;
 }

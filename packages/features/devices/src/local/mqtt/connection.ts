@@ -23,6 +23,8 @@ export interface ConnectionComponents
   readonly broker: DeviceBroker;
   /** See `namesAtBridge`. */
   readonly namesAtBridge: BridgeLookup;
+  /** Whether another relay of the same Zigbee device is a device that a node restores after a power cut, or wants off then. */
+  readonly isLookedAfter: (part: string) => boolean;
 }
 
 export type Stops = Pick<SupervisedOutputs, "observeHalts" | "stopRefusal">;

@@ -3,7 +3,9 @@ import { isDeepStrictEqual } from "node:util";
 import { abortable } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../../catalog.ts";
+import type { DeviceSettings } from "../../contract/index.ts";
 import { invalid } from "../../kinds/kind.ts";
+import { hasRestartPolicy } from "../../kinds/unattended.ts";
 import { topicsOf, typicalCommandsOf } from "../../mqtt/dialects/index.ts";
 import type { DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
@@ -15,8 +17,8 @@ import { MqttCover } from "./cover.ts";
 import { MqttOutput } from "./output.ts";
 import { MqttSensor } from "./sensor.ts";
 
-type Components = Omit<ConnectionComponents, "broker" | "namesAtBridge"> &
-  Pick<DevicesPorts, "broker" | "pins">;
+type Components = Omit<ConnectionComponents, "broker" | "isLookedAfter" | "namesAtBridge"> &
+  Pick<DevicesPorts, "broker" | "pins"> & { readonly catalog: Pick<DeviceCatalog, "all"> };
 
 /** @throws MeshError UNIMPLEMENTED without the port; the signal's reason; as `DevicePins.owner` */
 export async function connect(
@@ -33,6 +35,11 @@ export async function connect(
     ...components,
     broker: await abortable(broker("devices"), signal),
     namesAtBridge: (baseTopic) => namesAtBridge({ ...components, survey }, baseTopic),
+    isLookedAfter(part) {
+      const { mqtt } = current().settings;
+      const relay = deviceAt(components.catalog, { kind: "switch", mqtt: { ...mqtt, part } });
+      return relay !== undefined && hasRestartPolicy(relay.settings);
+    },
   };
   if (kind === "sensor") return new MqttSensor(parts, record);
   if (kind === "contact") return new MqttContact(parts, record);
@@ -51,12 +58,23 @@ export async function checkAddress(
 ): Promise<void> {
   const refusal = (await broker?.("devices"))?.refusalOf(topicsOf(settings));
   if (refusal !== undefined) throw invalid("mqtt", refusal);
+  const other = deviceAt(catalog, settings, name);
+  if (other === undefined) return;
+  const message = `${typicalCommandsOf(settings)[0]?.[0]} is used by the device ${other.name}`;
+  throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "mqtt", message }] });
+}
+
+/** The device of the mesh that operates the same output as these settings. */
+function deviceAt(
+  catalog: Pick<DeviceCatalog, "all">,
+  settings: DeviceSettings,
+  exceptName?: string,
+): DeviceRecord | undefined {
   const [command] = typicalCommandsOf(settings);
-  if (command === undefined) return;
-  for (const { record: other } of [...catalog.all().values()].flat()) {
-    if (other.name === name || other.settings.mqtt === undefined) continue;
-    if (!isDeepStrictEqual(typicalCommandsOf(other.settings)[0], command)) continue;
-    const message = `${command[0]} is used by the device ${other.name}`;
-    throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "mqtt", message }] });
-  }
+  if (command === undefined) return undefined;
+  return [...catalog.all().values()]
+    .flat()
+    .map(({ record }) => record)
+    .filter((other) => other.name !== exceptName && other.settings.mqtt !== undefined)
+    .find((other) => isDeepStrictEqual(typicalCommandsOf(other.settings)[0], command));
 }

@@ -52,8 +52,9 @@ function wentOffByAccident({ doubt, wasCommanded }: Surprise, { settings, traits
   // Switching it on again would override the device's own settings.
   if ((traits.maxOnMs ?? Infinity) !== Infinity) return false;
   if (returnsAfterRestart(settings)) return true;
-  // A cooler may share that setting with a heater on another relay.
-  const isMeantToStartOff = traits.startsOff === true && !wasCommanded && settings.class !== "cooler";
+  // That setting may be meant for a heater on another relay.
+  const mayShare = settings.class === "cooler" || traits.otherPartsOn !== undefined;
+  const isMeantToStartOff = traits.startsOff === true && !wasCommanded && !mayShare;
   if (isHazardousClass(settings.class) || isMeantToStartOff) return false;
   return doubt !== "unseen";
 }

@@ -138,7 +138,9 @@ export class OutputReconciler {
     if (traits.startsOff === true || endpoint.outage !== undefined) this.#wasToldToStartOff = false;
     if (traits.startsOff !== false || this.#wasToldToStartOff || endpoint.outage !== undefined) return;
     if (!mustStartOff(this.#owner.settings(), this.#owner.use())) return;
-    const messages = endpoint.dialect.startOff?.(traits) ?? [];
+    const isCovered = traits.otherPartsOn?.every(this.#components.isLookedAfter) === true;
+    const messages =
+      endpoint.dialect.startOff?.(isCovered ? { ...traits, feedsOtherLoad: false } : traits) ?? [];
     this.#wasToldToStartOff = messages.length > 0;
     endpoint.send(messages);
   }

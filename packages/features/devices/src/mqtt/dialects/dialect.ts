@@ -51,6 +51,8 @@ export interface Traits {
   readonly startOffSetting?: Readonly<Record<string, string | boolean>>;
   /** Whether another relay that shares this setting is on. It may feed a freezer of which the node knows nothing. */
   readonly feedsOtherLoad?: boolean;
+  /** The parts that name those relays. Only set by Zigbee devices with one setting for all, since they have no backstop. */
+  readonly otherPartsOn?: readonly string[];
   /** The firmware has refused the command for its timer. */
   readonly lacksTimer?: boolean;
   /** See `Dialect.setBackstop`. It does not count as a `maxOnMs`. */

@@ -61,7 +61,9 @@ export function zigbee2mqtt(settings: DeviceSettings, address: MqttAddress): Dia
     availability: [`${baseTopic}/bridge/state`, `${topic}/availability`],
     queries: isInput ? [] : send("get", kind === "cover" ? { position: "" } : { state: "" }),
     ignoresStopAtRest: true,
-    powerOnAdvice: "Set its power_on_behavior or power_outage_memory to off in Zigbee2MQTT",
+    powerOnAdvice: `Set its power_on_behavior or power_outage_memory to off in Zigbee2MQTT${
+      part === undefined ? "" : ", or add its other relays as devices with a class"
+    }`,
     startOff: ({ feedsOtherLoad, startOffSetting }) =>
       feedsOtherLoad === true ? [] : [[`${topic}/set`, JSON.stringify(startOffSetting)]],
     bridge: { baseTopic, friendlyName, echoedField: own(kind === "cover" ? "position" : "state") },
@@ -98,11 +100,11 @@ function traitsOf(fields: PayloadFields, part: MqttAddress["part"]): Traits | un
   const property = [...own, ...POWER_ON_PROPERTIES].find((name) => (fields[name] ?? undefined) !== undefined);
   if (property === undefined) return undefined;
   const off = typeof fields[property] === "boolean" ? false : "off";
-  const isOtherOn = (name: string): boolean =>
-    name.startsWith("state_") && name !== `state_${part}` && fields[name] === "ON";
-  return {
-    startsOff: fields[property] === off,
-    startOffSetting: { [property]: off },
-    feedsOtherLoad: !own.includes(property) && Object.keys(fields).some(isOtherOn),
-  };
+  const traits = { startsOff: fields[property] === off, startOffSetting: { [property]: off } };
+  const otherParts = Object.keys(fields)
+    .flatMap((name) => /^state_(.+)$/.exec(name)?.[1] ?? [])
+    .filter((each) => each !== `${part}`);
+  if (own.includes(property) || otherParts.length === 0) return { ...traits, feedsOtherLoad: false };
+  const otherPartsOn = otherParts.filter((each) => fields[`state_${each}`] === "ON");
+  return { ...traits, feedsOtherLoad: otherPartsOn.length > 0, otherPartsOn };
 }

@@ -59,7 +59,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   });
   const mesh: MeshFeatures = createMeshFeatures(member, context, {
     features,
-    featuresInUse: (): string[] => namesInUse({ apps, jobs, ...mesh, ...home }),
+    featuresInUse: (): string[] => namesInUse({ apps, ...mesh, ...home }),
     locks,
     power: machine.power,
     prepareRename: (node, call) => home.devices.prepareNodeRename(node, call),

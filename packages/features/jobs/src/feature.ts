@@ -111,7 +111,6 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       ...directories.procedures,
       ...terminals.procedures,
     ],
-    isInUse: () => context.documents.mesh.collection(standingJobsCollection).all().length > 0,
     terminals,
     triggers: {
       grant: async (job, node, call) => (await loader.load()).api.submissions.grant(job, node, call),

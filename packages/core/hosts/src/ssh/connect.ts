@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { connect, type Socket } from "node:net";
+import { errorMessage } from "@pi-controller/runtime";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
 import type { Client, ServerHostKeyAlgorithm } from "ssh2";
 import { Authentication, type Credentials } from "./authentication.ts";
@@ -73,16 +74,19 @@ export async function fetchHostKey(server: SshServer, timeoutMs = CONNECT_TIMEOU
  */
 export async function logInTo(server: SshServer & Credentials, fingerprint: string): Promise<Session> {
   const found = new Set<string>();
-  const acceptsHostKey = (offered: string): boolean => {
-    found.add(offered);
-    return offered === fingerprint;
-  };
   for (const index of HOST_KEY_ALGORITHMS.keys()) {
     const hostKeyAlgorithms = HOST_KEY_ALGORITHMS.slice(index).flat();
+    let isOther = false;
+    const acceptsHostKey = (offered: string): boolean => {
+      found.add(offered);
+      isOther = offered !== fingerprint;
+      return !isOther;
+    };
     try {
       return await logIn({ ...server, acceptsHostKey, hostKeyAlgorithms });
     } catch (error) {
-      if (found.size === 0 || found.has(fingerprint)) throw error;
+      if (found.size > 0 && errorMessage(error).includes("no matching host key format")) break;
+      if (!isOther) throw error;
     }
   }
   throw new MeshError(

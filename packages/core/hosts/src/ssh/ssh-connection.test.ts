@@ -34,12 +34,14 @@ describe("SshConnection.open", () => {
   const fingerprintOf = (key: { public: string }) =>
     `SHA256:${hash("sha256", Buffer.from(key.public.split(" ")[1] ?? "", "base64"), "base64").replace(/=+$/, "")}`;
 
-  async function openWith(fingerprint: string, onLogin = () => {}) {
+  async function openWith(fingerprint: string, onLogin = () => {}, maxAccepted = Infinity) {
     const hostKeys = Object.values(keys).map((key) => key.private);
     const server = new ssh.Server({ hostKeys }, (client) => {
       client.on("error", () => undefined).on("authentication", (login) => login.accept());
       client.on("authentication", onLogin);
     });
+    let accepted = 0;
+    server.on("connection", () => ++accepted >= maxAccepted && server.close());
     await once(server.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => void server.close());
     const target = { address: "127.0.0.1", port: (server.address() as AddressInfo).port, userName: "pi" };
@@ -50,6 +52,12 @@ describe("SshConnection.open", () => {
     const connection = await openWith(fingerprintOf(key));
     expect(connection.isOpen).toBe(true);
     connection.close();
+  });
+
+  it("does not call a server another machine if it is gone before it has shown all its keys", async () => {
+    await expect(openWith(fingerprintOf(keys.RSA), undefined, 1)).rejects.toMatchObject({
+      code: "UNAVAILABLE",
+    });
   });
 
   it("names every key that it has compared, and tries no login, if none has the fingerprint", async () => {

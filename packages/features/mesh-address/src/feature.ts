@@ -144,6 +144,11 @@ function deferredChoice(
     },
     async set(choice) {
       const record = recordOf(choice);
+      if ((await signedAddress.problemOf(record)) !== undefined)
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          "The login that chose the virtual address is no longer valid",
+        );
       const current = await signedAddress.get(MESH);
       if (current === undefined) await signedAddress.putSigned(record);
       else if (current.address !== record.address)

@@ -129,14 +129,14 @@ function Details({ cluster, latest, onChange }: Properties) {
       <LatestOperation latest={latest} onChange={onChange} isUnhealthy={isUnhealthy(cluster)} />
       <UsagePanel cluster={cluster} />
       <NodesPanel cluster={cluster} onChange={onChange} onStarted={dialog.onStarted} />
-      {may("list", "workloads") && hasStarted(cluster) && <WorkloadsPanel cluster={cluster.id} />}
-      {may("list", "quotas") && hasStarted(cluster) && <QuotasPanel cluster={cluster.id} />}
-      {may("list", "service-offers") && hasStarted(cluster) && <ServiceOffersPanel cluster={cluster.id} />}
-      {mayWithPins("list") && hasStarted(cluster) && <ClusterPinsPanel cluster={cluster} />}
       <div class="columns">
         {may("get", "kubeconfigs", cluster.id) && <Access cluster={cluster} />}
         <About cluster={cluster} />
       </div>
+      {may("list", "workloads") && hasStarted(cluster) && <WorkloadsPanel cluster={cluster.id} />}
+      {may("list", "quotas") && hasStarted(cluster) && <QuotasPanel cluster={cluster.id} />}
+      {may("list", "service-offers") && hasStarted(cluster) && <ServiceOffersPanel cluster={cluster.id} />}
+      {mayWithPins("list") && hasStarted(cluster) && <ClusterPinsPanel cluster={cluster} />}
       {open === "add" && <AddNodesDialog cluster={cluster} {...dialog} />}
       {open === "upgrade" && <UpgradeDialog cluster={cluster} {...dialog} />}
       {open === "template" && <TemplateRolloutDialog cluster={cluster} {...dialog} />}

@@ -98,12 +98,14 @@ export interface UserEvidence {
 export interface RecalledIntent {
   /** With the user's current rights, which an API token's scope does not limit. Undefined if disabled or deleted. */
   readonly signer: Requester | undefined;
-  /** Whether the user has been disabled or deleted as stolen. */
+  /** Whether the user has been disabled or deleted as stolen since it was signed. */
   readonly isUserStolen?: boolean;
   /** Whether `signer` has every right of a role. */
   readonly holdsRole: (role: string) => boolean;
   /** Known even if the user has been disabled or deleted. */
   readonly userId: string;
+  /** The node on which it was signed. */
+  readonly node?: NodeId;
   /** Whether the node on which it was signed is a member, or has left in good order. */
   readonly isNodeTrusted: boolean;
   /** Only a valid one, which may have expired, lends a job its role. `gone`: it was deleted, or ended with a password or node. */

@@ -90,6 +90,7 @@ export { secretRollover } from "./statements/secret-rollover.ts";
 export { coSign, keyOf, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
 export { MAX_CARRIED_SIGNATURES } from "./statements/statements.ts";
+export { wasLoginStolen, wasNodeStolen, wasUserStolen } from "./statements/thefts.ts";
 export { Trust } from "./statements/trust.ts";
 export { createTrustNews, encodeNews, NEWS_METHOD, type TrustNews } from "./statements/trust-news.ts";
 export { TrustReplicator, trustCollection } from "./statements/trust-replicator.ts";

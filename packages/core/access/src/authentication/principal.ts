@@ -12,6 +12,7 @@ import {
   type StatementOf,
   type Trust,
   type TrustView,
+  wasUserStolen,
 } from "@pi-controller/trust";
 import { effectiveRules } from "../authorize.ts";
 import type { Principal } from "../caller.ts";
@@ -65,12 +66,14 @@ export type ApiToken = StatementOf<"api-token">;
  * The state of an API token or client certificate. A view omits tokens that were presented to a node that was later revoked.
  */
 export function credentialState(
-  { user, expiresAt, revoked }: ApiToken | StatementOf<"client-certificate">,
+  { user, createdAt, expiresAt, revoked }: ApiToken | StatementOf<"client-certificate">,
   view: TrustView,
   nowMs: number,
 ): "valid" | "expired" | "revoked" {
   const owner = view.users.get(user);
   if (revoked || owner === undefined || owner.disabled) return "revoked";
+  // A certificate would otherwise come back with its user, because it outlasts a password reset.
+  if (wasUserStolen(view, user, Date.parse(createdAt))) return "revoked";
   return nowMs < Date.parse(expiresAt) ? "valid" : "expired";
 }
 

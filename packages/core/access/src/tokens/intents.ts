@@ -1,6 +1,13 @@
 import type { RecalledIntent } from "@pi-controller/procedures";
 import { type Jwt, MeshError, type SignatureProblem, sha256Schema } from "@pi-controller/schema";
-import type { Envelope, NodeKey, StatementOf, TrustView, UserKey } from "@pi-controller/trust";
+import {
+  type Envelope,
+  type NodeKey,
+  type StatementOf,
+  type TrustView,
+  type UserKey,
+  wasUserStolen,
+} from "@pi-controller/trust";
 import { principalOfJwt } from "../authentication/bearer.ts";
 import { principalOf } from "../authentication/principal.ts";
 import { holdsRole } from "../authorize.ts";
@@ -159,13 +166,14 @@ export class Intents {
   recall(text: string): Omit<RecalledIntent, "signer"> & { readonly signer: Principal | undefined } {
     const { view } = this.#components.trust;
     const claims = claimsOf(text);
-    const { cred, node, sub } = claims;
+    const { cred, iat, node, sub } = claims;
     const signer = this.recallUser(sub, cred);
     return {
       signer,
-      isUserStolen: view.formerUsers?.get(sub) === "stolen",
+      isUserStolen: wasUserStolen(view, sub, iat * 1_000),
       holdsRole: (role) => signer !== undefined && holdsRole(signer.rules, role, view),
       userId: sub,
+      node,
       isNodeTrusted: trustsNode(view, node, { offline: true }),
       credential: stateOfCredential(text, claims, view),
     };

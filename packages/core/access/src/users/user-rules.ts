@@ -83,6 +83,20 @@ export function requireNoInvitedAdmin(
   );
 }
 
+/** @throws MeshError FAILED_PRECONDITION if a change enables a user whose password a thief may still have */
+export function requireResetAfterTheft(
+  { createdAt, name, stolen, stolenAt = createdAt }: User,
+  changed: User,
+): void {
+  if (stolen !== true || changed.disabled) return;
+  if (Date.parse(changed.passwordStolenAt ?? "") >= Date.parse(stolenAt)) return;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `${name} was disabled after a theft: reset their password before you enable them`,
+    { manual: "concepts/signatures#after-a-theft" },
+  );
+}
+
 /** @throws MeshError FAILED_PRECONDITION when nobody would be left who can unseal the authority */
 export function requireAdmin(view: TrustView, changed: User): void {
   if (keepersOf(view, [changed]).length > 0) return;
@@ -174,6 +188,7 @@ export function describeChange(before: User, after: User, newPassword: boolean):
     before.displayName === after.displayName ? [] : `display name: ${after.displayName ?? "none"}`,
     before.roles.join() === after.roles.join() ? [] : `roles: ${after.roles.join(", ") || "none"}`,
     before.disabled === after.disabled ? [] : after.disabled ? "disabled" : "enabled",
+    before.disabled && before.stolen !== true && after.stolen === true ? "reported as stolen" : [],
     before.oidcSubject === after.oidcSubject
       ? []
       : after.oidcSubject === null

@@ -30,6 +30,14 @@ const change = (id: string, fields: Partial<UserChange>, at = here, by = ada) =>
 const keepers = ({ logins }: Side) => Object.keys(logins.trust.view.authorityBoxes?.boxes ?? {}).toSorted();
 
 describe("Users", () => {
+  it("enables a user who was disabled as stolen only after a password reset", async () => {
+    const { id } = await create();
+    await change(id, { disabled: true }, here, { ...ada, stolen: true });
+    await expect(change(id, { disabled: false })).rejects.toThrow("reset their password");
+    await change(id, { newPassword: "another long password" });
+    expect(await change(id, { disabled: false })).toMatchObject({ disabled: false });
+  });
+
   it("creates no user for a caller who gave up while the request waited", async () => {
     let hasLeft = false;
     const beginChange = () => {

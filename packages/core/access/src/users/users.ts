@@ -25,7 +25,7 @@ import {
   type Trust,
   type UserSecret,
 } from "@pi-controller/trust";
-import { keepsAuthority } from "../authentication/principal.ts";
+import { keepsAuthority, timestamp } from "../authentication/principal.ts";
 import type { Acting } from "../caller.ts";
 import { factorOf, unusedRecoveryCodes } from "../second-factor/state.ts";
 import { hashesToCarry, type ValidSignatures } from "../tokens/carry-over.ts";
@@ -40,6 +40,7 @@ import {
   requireFreeName,
   requireFreeSubject,
   requireNoInvitedAdmin,
+  requireResetAfterTheft,
   requireRoles,
   signerFrom,
   withOwnAuthority,
@@ -171,7 +172,7 @@ export class Users {
         const current = this.#require(id);
         return isKeeper(current) || current.unconfirmedDemotion
           ? this.#removeAdmin(id, authority, acting)
-          : this.#restate(withTheft(removed(current), current, acting), undefined, authority);
+          : this.#restate(this.#withTheft(removed(current), current, acting), undefined, authority);
       });
       this.#tell(user, "removed", acting);
     });
@@ -214,10 +215,15 @@ export class Users {
         manual: "guides/users#change-or-reset-a-password",
       });
     }
-    const changed = withTheft(changedUser(before, change, trust), before, acting);
+    const isTheft = change.newPassword !== undefined && (acting.stolen === true || before.stolen === true);
+    const changed = {
+      ...this.#withTheft(changedUser(before, change, trust), before, acting),
+      ...(isTheft && { passwordStolenAt: timestamp(trust.now()) }),
+    };
     requireRoles(changed.roles, trust.view, before.roles);
     requireFreeSubject(change.oidcSubject ?? null, trust.view, id);
     requireAdmin(trust.view, changed);
+    requireResetAfterTheft(before, changed);
     requireNoInvitedAdmin(changed, change.newPassword, trust.view);
     return { before, changed };
   }
@@ -245,7 +251,7 @@ export class Users {
     if (overdue.length > 0) await trust.publish(overdue);
     const before = this.#require(id);
     const change = { roles: before.roles.filter((role) => role !== "admin"), disabled: true };
-    const disabled = withTheft(changedUser(before, change, trust), before, acting);
+    const disabled = this.#withTheft(changedUser(before, change, trust), before, acting);
     const demoted = await this.#restate(disabled, undefined, authority);
     const confirmed = await this.#confirmDemotion(demoted, authority, removed);
     if (typeof confirmed !== "string") return confirmed;
@@ -340,6 +346,15 @@ export class Users {
     return user;
   }
 
+  /** Records whether the access that ends was stolen, for the nodes that are off. A later step can add a theft, but not deny one. */
+  #withTheft(changed: User, before: User, acting: Acting): User {
+    const { stolen: _, ...user } = changed;
+    const stolen = before.disabled && acting.stolen !== true ? before.stolen : acting.stolen;
+    if (!(user.disabled || user.deleted) || stolen === undefined) return user;
+    const isNew = stolen && before.stolen !== true;
+    return { ...user, stolen, ...(isNew && { stolenAt: timestamp(this.#components.trust.now()) }) };
+  }
+
   #require(id: string): User {
     const user = this.#components.trust.view.users.get(id);
     if (user === undefined) throw new MeshError("NOT_FOUND", "User not found");
@@ -382,11 +397,4 @@ export class Users {
 
 function removed(user: User): User {
   return { ...user, deleted: true, oidcSubject: null };
-}
-
-/** Records whether the access that ends was stolen, for the nodes that are off. A later step can add a theft, but not deny one. */
-function withTheft(changed: User, before: User, acting: Acting): User {
-  const { stolen: _, ...user } = changed;
-  const stolen = before.disabled && acting.stolen !== true ? before.stolen : acting.stolen;
-  return (user.disabled || user.deleted) && stolen !== undefined ? { ...user, stolen } : user;
 }

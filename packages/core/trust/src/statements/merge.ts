@@ -252,7 +252,14 @@ function withLogins(merged: User, sources: readonly User[]): User {
     ...(sessionsSince > 1 && { sessionsSince }),
     ...(isDemoted && { unconfirmedDemotion: true }),
     ...((user.deleted || user.disabled) && theftIn(sources)),
+    ...latestIn(sources, "stolenAt"),
+    ...latestIn(sources, "passwordStolenAt"),
   };
+}
+
+function latestIn(sources: readonly User[], field: "passwordStolenAt" | "stolenAt"): Partial<User> {
+  const times = sources.flatMap((source) => source[field] ?? []).map(Date.parse);
+  return times.length === 0 ? {} : { [field]: new Date(Math.max(...times)).toISOString() };
 }
 
 /** A theft that one side knows of counts, and a retirement only if all sides agree. */

@@ -57,6 +57,10 @@ export interface TrustView {
   readonly deletedUserNames?: ReadonlyMap<UserId, string>;
   /** How the access of disabled and deleted users has ended. A user is missing if nobody has said that. */
   readonly formerUsers?: ReadonlyMap<UserId, "retired" | "stolen">;
+  /** For each user who has ever been disabled or deleted as stolen: the time in ms until which a thief may have acted as them. */
+  readonly stolenUntilMs?: ReadonlyMap<UserId, number>;
+  /** The ids of the API tokens that `apiTokens` leaves out because they were created on a stolen node. */
+  readonly tokensOfStolenNodes?: ReadonlySet<string>;
   /** See `withdrawalsDigest`. Computed on first use. */
   readonly withdrawals?: () => string;
   /** Users who count as admins although their statements say otherwise. See `lastKeepers`. */
@@ -145,8 +149,11 @@ export function viewOf(
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const renamedGrants = grantsInEffect(all("renamed-grant"), ended, find);
-  const apiTokens = all("api-token")
-    .filter((token) => users.has(token.user) && !isOfStolenNode(token, resolution))
+  const { exposed = [], safe = [] } = Object.groupBy(all("api-token"), (token) =>
+    isOfStolenNode(token, resolution) ? "exposed" : "safe",
+  );
+  const apiTokens = safe
+    .filter((token) => users.has(token.user))
     .map((token) => ({ ...token, scope: scopeOf(token, ended, renamedGrants.get(token.id)) }))
     .map((token) => dated(token, find));
   const joinTokens = all("join-token").map((token) => dated(token, find));
@@ -189,6 +196,7 @@ export function viewOf(
     joinTokens: indexed(joinTokens, "id"),
     suspectJoinTokens,
     ...withLogouts(apiTokens, all("token-logout")),
+    tokensOfStolenNodes: new Set(exposed.map(({ id }) => id)),
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
@@ -370,7 +378,7 @@ export function verifyAll(envelopes: readonly unknown[], meshId: string): Verifi
 function removedAmong(
   users: readonly StatementOf<"user">[],
   byKind: ReadonlyMap<StatementKind, StatementOf<StatementKind>[]>,
-): Pick<TrustView, "deletedUserNames" | "formerUsers" | "withdrawals"> {
+): Pick<TrustView, "deletedUserNames" | "formerUsers" | "stolenUntilMs" | "withdrawals"> {
   let withdrawals: string | undefined;
   return {
     deletedUserNames: new Map(users.flatMap(({ deleted, id, name }) => (deleted ? [[id, name]] : []))),
@@ -378,6 +386,13 @@ function removedAmong(
       users
         .filter(({ deleted, disabled, stolen }) => (deleted || disabled) && stolen !== undefined)
         .map(({ id, stolen }) => [id, stolen === true ? "stolen" : "retired"]),
+    ),
+    stolenUntilMs: new Map(
+      users.flatMap(({ deleted, disabled, id, stolen, stolenAt }): [UserId, number][] => {
+        // A node that has not heard of the theft yet still lets the thief in.
+        if ((deleted || disabled) && stolen === true) return [[id, Number.POSITIVE_INFINITY]];
+        return stolenAt === undefined ? [] : [[id, Date.parse(stolenAt)]];
+      }),
     ),
     withdrawals: () => (withdrawals ??= withdrawalsDigest([...byKind.values()].flat())),
   };

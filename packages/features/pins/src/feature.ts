@@ -1,6 +1,6 @@
 import type { Feature, MeshContext } from "@pi-controller/feature";
 import { Emitter } from "@pi-controller/runtime";
-import { userByName } from "@pi-controller/trust";
+import { userByName, wasLoginStolen, wasUserStolen } from "@pi-controller/trust";
 import { createPins, type MemberPins, type PinsComponents } from "./create-pins.ts";
 import type { PinEventOptions, PinEventSubscription } from "./events/pin-event-subscription.ts";
 import type { manifest } from "./manifest.ts";
@@ -44,10 +44,13 @@ export function pinsFeature(
         return user === undefined || user.disabled ? undefined : { userId: user.id };
       },
       thefts: {
-        covers({ credentialId = "", holder }) {
-          const { apiTokens, clientCertificates, formerUsers } = trust.view;
-          const credential = apiTokens.get(credentialId) ?? clientCertificates.get(credentialId);
-          return credential?.stolen === true || formerUsers?.get(holder.userId ?? "") === "stolen";
+        covers({ credentialId, grantedAt, holder: { userId }, requestedAt }) {
+          if (userId === null) return false;
+          const atMs = Date.parse(grantedAt ?? requestedAt);
+          return (
+            wasUserStolen(trust.view, userId, atMs) ||
+            (credentialId !== undefined && wasLoginStolen(trust.view, { userId, credentialId, atMs }))
+          );
         },
         observe: (listener) => trust.observe(listener),
       },

@@ -62,8 +62,10 @@ export async function transfer(
   const token = tokens.next();
   const nowMs = trustedNow();
   const { ttlMs } = reservation;
+  // Otherwise the thief of a login could keep a pin by transferring it to the same user.
+  const isToSelf = transfer.force !== true && holder.userId === reservation.record.holder.userId;
   await records.change([reservation], (record) => ({
-    ...withoutCredential(record),
+    ...(isToSelf ? record : withoutCredential(record)),
     holder,
     token,
     purpose: transfer.purpose ?? record.purpose,

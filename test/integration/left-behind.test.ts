@@ -5,6 +5,7 @@ import type { NewApiToken } from "@pi-controller/schema";
 import { planRemoval } from "@pi-controller/signatures/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addUser, bearerOf, logIn, nodeOf } from "../support/acts.ts";
+import { logInWithCertificate } from "../support/logins.ts";
 import { startMesh } from "../support/meshes.ts";
 import { allConnected, Cleanup, type PeerProcess } from "../support/peer-process.ts";
 import { clientOf, drive, levelOf, reserveOutput } from "../support/pins.ts";
@@ -18,6 +19,7 @@ let home: PeerProcess;
 let shed: PeerProcess;
 let shedId: string;
 let lastPin = 16;
+const newPassword = "another-long-password";
 
 beforeAll(async () => {
   [home, shed] = await startMesh(cleanup, 2);
@@ -28,14 +30,14 @@ const asAdmin: Send = (method, path, body) =>
   sendWith(home, bearerOf(home.access.apiToken))(method, path, { ...body, password: home.access.password });
 
 /** A user who has switched on a pin of the shed with an API token. */
-async function userWithPin(name: string) {
+async function userWithPin(name: string, { ttlMs = null as number | null } = {}) {
   const user = await addUser(home, name, ["operator"]);
   const request = { name: "script", expiresInDays: 1, password: user.password };
   const token = (await sendWith(home, await logIn(home, user))("POST", "api-tokens", request)) as NewApiToken;
   const client = createClient({ baseUrl: home.url, credentials: { bearer: token.token } });
   const resource = `GPIO${++lastPin}`;
   const pin = await waitFor("the shed knows the token", () =>
-    reserveOutput(client, shedId, resource, { ttlMs: null }).catch(() => undefined),
+    reserveOutput(client, shedId, resource, { ttlMs }).catch(() => undefined),
   );
   await drive(client, pin, "high");
   const line = `Reservation of ${resource} on ${shed.name}`;
@@ -68,6 +70,31 @@ describe("a reserved pin", () => {
     await asAdmin("POST", `api-tokens/${token.id}/revoke`, { stolen: true });
     await expect.poll(find).toBeUndefined();
   });
+
+  it("is released by a password reset only after a theft", async () => {
+    const [kept, stolen] = [await userWithPin("pia"), await userWithPin("quinn")];
+    await asAdmin("PATCH", `users/${kept.id}`, { newPassword });
+    await asAdmin("PATCH", `users/${stolen.id}`, { newPassword, stolen: true });
+    await expect.poll(stolen.find).toBeUndefined();
+    expect(await kept.find()).toBeDefined();
+  });
+
+  it("is released if its user is reported as stolen when already disabled", async () => {
+    const { find, id } = await userWithPin("uma", { ttlMs: 3_600_000 });
+    await asAdmin("PATCH", `users/${id}`, { disabled: true });
+    await asAdmin("PATCH", `users/${id}`, { disabled: true, stolen: true });
+    await expect.poll(find).toBeUndefined();
+  });
+});
+
+it("a thief's job stays suspended when its user is enabled again", async () => {
+  const user = await addUser(home, "tom", ["admin"]);
+  const job = { name: "miner", command: ["true"], schedule: { cron: "@yearly" } };
+  await sendWith(home, await logIn(home, user))("POST", "jobs", job);
+  await asAdmin("PATCH", `users/${user.id}`, { disabled: true, stolen: true });
+  await asAdmin("PATCH", `users/${user.id}`, { disabled: false, newPassword });
+  const { body } = await home.request("/api/v2/jobs/miner");
+  expect(body).toMatchObject({ state: "waiting", reason: expect.stringContaining("was stolen") });
 });
 
 it("the plan of a user's removal says that their schedule stops only after a theft", async () => {
@@ -79,6 +106,14 @@ it("the plan of a user's removal says that their schedule stops only after a the
     return items.find(({ kind }) => kind === "job")?.stops;
   };
   expect([await stops(false), await stops(true)]).toEqual([false, true]);
+});
+
+it("a thief's client certificate stays invalid when its user is enabled again", async () => {
+  const { id } = await addUser(home, "vera", ["monitor"]);
+  const { ask } = await logInWithCertificate(home, id);
+  await asAdmin("PATCH", `users/${id}`, { disabled: true, stolen: true });
+  await asAdmin("PATCH", `users/${id}`, { disabled: false, newPassword });
+  expect((await ask("/api/v2/devices")).status).toBe(401);
 });
 
 describe("on a node that was off during the removal", () => {
@@ -131,4 +166,28 @@ describe("on a node that was off during the removal", () => {
   it("a thief's pin is released", async () => {
     await expect.poll(thief.find).toBeUndefined();
   });
+});
+
+it("the theft of a node releases the pins that its logins and tokens have reserved elsewhere", async () => {
+  const { password, userName } = home.access;
+  const homeId = await nodeOf(home);
+  const bySession = sendWith(shed, await logIn(shed, { password, userName }));
+  const request = { name: "shed", expiresInDays: 1, password };
+  const { token } = (await bySession("POST", "api-tokens", request)) as NewApiToken;
+  const senders = {
+    GPIO17: bySession,
+    GPIO18: sendWith(home, bearerOf(token)),
+    GPIO19: sendWith(home, bearerOf(home.access.apiToken)),
+  };
+  for (const [resource, send] of Object.entries(senders)) {
+    const reservation = { node: homeId, resource, mode: { kind: "output" }, ttlMs: null };
+    await waitFor(`${resource} is reserved`, () => send("POST", "pins", reservation).catch(() => undefined));
+  }
+  const { items } = await clientOf(home).call(planRemoval, { kind: "node", id: shedId, stolen: true });
+  const stopping = items.filter(({ description, stops }) => stops && description.endsWith(`on ${home.name}`));
+  expect(stopping).toHaveLength(2);
+  await asAdmin("POST", `nodes/${shedId}/revoke`, { stolen: true });
+  const reserved = async () =>
+    (await clientOf(home).gpio.list({ node: homeId })).items.map(({ resource }) => resource);
+  await expect.poll(reserved).toEqual(["GPIO19"]);
 });

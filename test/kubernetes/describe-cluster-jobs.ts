@@ -1,12 +1,22 @@
-import { listAuditRecords } from "@pi-controller/access/contract";
+import { listAuditRecords, updateUser } from "@pi-controller/access/contract";
 import { meshMethods } from "@pi-controller/client/procedures";
-import type { Job, JobDetails, JobProgress, JobSpecInput, SecretValues } from "@pi-controller/jobs/contract";
+import {
+  type Job,
+  type JobDetails,
+  type JobProgress,
+  type JobSpecInput,
+  type SecretValues,
+  signerStolen,
+} from "@pi-controller/jobs/contract";
+import { planRemoval } from "@pi-controller/signatures/contract";
 import { describe, expect, it } from "vitest";
+import { addUser, logIn } from "../support/acts.ts";
 import type { KubeMesh } from "../support/kube-mesh.ts";
 import { TEST_IMAGE } from "../support/kubernetes-tools.ts";
 import type { MachineCluster } from "../support/machines/machine-cluster.ts";
 import type { PeerProcess } from "../support/peer-process.ts";
 import { clientOf, codeOf } from "../support/pins.ts";
+import { sendWith } from "../support/signed-kinds.ts";
 import { retryTransient, waitFor } from "../support/wait.ts";
 
 const PATIENTLY = { withinMs: 180_000, everyMs: 500 };
@@ -75,6 +85,33 @@ export function describeClusterJobObjects(mesh: () => KubeMesh): void {
         (await clientOf(mesh().peers[0] as PeerProcess).call(listAuditRecords, {})).items;
       const record = { action: "cluster-jobs.submit", target: id, outcome: "allowed" };
       await expect.poll(auditedOnServer, POLL).toContainEqual(expect.objectContaining(record));
+    });
+
+    it("are paused and stopped when their user is removed as stolen, until somebody resumes them", async () => {
+      const [server, id] = [mesh().peers[0] as PeerProcess, "miner"];
+      const user = await addUser(server, "mallory", ["admin"]);
+      const send = sendWith(server, await logIn(server, user));
+      await send("POST", "jobs", { ...inCluster, name: id, schedule: { cron: "@yearly" } });
+      const once = (await send("POST", "jobs", { ...inCluster, command: ["true"] })) as Job;
+      const removal = { id: user.id, stolen: true };
+      const { items } = await clientOf(server).call(planRemoval, { ...removal, kind: "user" });
+      expect(items).toMatchObject([{ description: "Scheduled job miner in the cluster home", stops: true }]);
+
+      await clientOf(server).call(updateUser, {
+        ...removal,
+        disabled: true,
+        password: server.access.password,
+      });
+      const get = (id: string) => retryTransient(() => jobs().get({ id }));
+      await expect
+        .poll(() => get(id), POLL)
+        .toMatchObject({ state: "paused", reason: signerStolen("mallory") });
+      await expect.poll(() => get(once.id), POLL).toMatchObject({ state: "cancelled" });
+      await expect(jobs().trigger({ id })).rejects.toThrow("was stolen");
+
+      expect(await retryTransient(() => jobs().resume({ id }))).toMatchObject({ state: "scheduled" });
+      for (const each of [id, once.id]) await retryTransient(() => jobs().delete({ id: each }));
+      await expect.poll(() => read("cronjobs,jobs", ".items[*].metadata.name"), POLL).toBe("");
     });
 
     it("are rejected, and leave nothing behind, if Kubernetes cannot run them", async () => {

@@ -224,7 +224,7 @@ function createSignatures(
     trust,
     onLapsed: (data) => events.emit("security.signatures.lapsed", { node: nodeKey.node, data }),
   });
-  const ownedBy = async (userId: string) =>
-    (await Promise.all(features().map(async (feature) => feature.ownedBy?.(userId) ?? []))).flat();
+  const ownedBy: NonNullable<Feature["ownedBy"]> = async (userId, call) =>
+    (await Promise.all(features().map(async (feature) => feature.ownedBy?.(userId, call) ?? []))).flat();
   return { ...signaturesFeature(own, { ownedBy, sources }), services: [watch] };
 }

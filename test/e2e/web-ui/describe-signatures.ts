@@ -1,12 +1,14 @@
-import { createApiToken, revokeApiToken } from "@pi-controller/access/contract";
+import { createApiToken, removeUser, revokeApiToken } from "@pi-controller/access/contract";
 import { createClient } from "@pi-controller/client";
 import { deleteJob, submitJob } from "@pi-controller/jobs/contract";
 import { getMesh } from "@pi-controller/nodes/contract";
 import { listPower, protectNode } from "@pi-controller/power/contract";
 import { afterEach, describe, expect, it } from "vitest";
 import { expectAccessible } from "../../support/accessibility.ts";
-import { openAsAdmin } from "../../support/browser.ts";
+import { addUser, logIn } from "../../support/acts.ts";
+import { expectFits, openAsAdmin } from "../../support/browser.ts";
 import { Cleanup, type PeerProcess } from "../../support/peer-process.ts";
+import { sendWith } from "../../support/signed-kinds.ts";
 import type { OneNodeUi } from "./shared.ts";
 
 const clientWith = (peer: PeerProcess, bearer: string) =>
@@ -64,6 +66,25 @@ export function describeSignaturesPage(ui: () => OneNodeUi): void {
       await page.getByRole("button", { name: "Resume" }).click();
       await page.getByText("scheduled", { exact: true }).waitFor();
       await admin.call(deleteJob, { id: "fan" });
+    });
+
+    it("asks before an admin takes over the job of a user who was removed as stolen", async () => {
+      const { browser, peer } = ui();
+      const admin = clientWith(peer, peer.access.apiToken);
+      const user = await addUser(peer, "mallory", ["admin"]);
+      const job = { name: "miner", command: ["true"], schedule: { cron: "@yearly" } };
+      await sendWith(peer, await logIn(peer, user))("POST", "jobs", job);
+      await admin.call(removeUser, { id: user.id, password: peer.access.password, stolen: true });
+      const { page } = await openAsAdmin(cleanup, browser, peer, { path: "/jobs/miner" });
+      await page.getByText("Suspended: the job may be a thief's").waitFor();
+      await page.getByRole("button", { name: "Resume" }).click();
+      const dialog = page.getByRole("dialog", { name: "Take over miner" });
+      await dialog.waitFor();
+      await expectFits(page, "job-takeover");
+      await expectAccessible(page, "the takeover of a job");
+      await dialog.getByRole("button", { name: "Take over and resume" }).click();
+      await page.getByText("scheduled", { exact: true }).waitFor();
+      await admin.call(deleteJob, { id: "miner" });
     });
   });
 }

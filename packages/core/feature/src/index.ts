@@ -72,7 +72,7 @@ export interface Feature {
   /** The records that users sign for it. */
   readonly signedRecords?: readonly SignedRecordSource[];
   /** What would stop with a user, besides their signed records. */
-  readonly ownedBy?: (userId: string) => Promise<readonly OwnedObject[]>;
+  readonly ownedBy?: (userId: string, call: CallContext) => Promise<readonly OwnedObject[]>;
   /** The problems of the things that it runs. */
   readonly problems?: ProblemSource;
   /** The edits of its resources that have lost to concurrent ones. */

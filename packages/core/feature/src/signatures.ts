@@ -84,7 +84,7 @@ export interface OwnedObject extends Pick<SignedRecord, "description" | "rights"
   readonly kind: string;
   /** Set if it also stops with a user of whom nobody has said that. With `rights`, it stops when they lose one, too. */
   readonly needsUser?: "active" | "rights";
-  /** The API token or client certificate whose theft stops it. */
+  /** The session, API token or client certificate whose theft stops it. */
   readonly credentialId?: string | undefined;
   /** Why it cannot be taken over. */
   readonly obstacle?: string | null;

@@ -1,5 +1,5 @@
 // Loads the report URLs on first use, or at startup if this node has some or the mesh has a revocation.
-import type { Feature } from "@pi-controller/feature";
+import type { Feature, OwnedObject } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { type Implementation, implement } from "@pi-controller/procedures";
@@ -30,7 +30,7 @@ export function reportUrlPart(
   readonly loader: RecordLoader<ReportUrls>;
   readonly service: Service;
   readonly backupPart: BackupPart<SavedKey[]>;
-  readonly ownedBy: NonNullable<Feature["ownedBy"]>;
+  readonly ownedBy: (userId: string) => Promise<readonly OwnedObject[]>;
 } {
   const { catalog, documents, logger, network, state } = components;
   const { createReportUrl, getReportUrl, revokeReportUrl } = contract;

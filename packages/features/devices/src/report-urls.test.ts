@@ -235,7 +235,7 @@ describe("the report URL of a user who is removed", () => {
   it.each(["a", "b"])("goes on once it is taken over, with its sensor on %s", async (node) => {
     const { home, kim, report } = await startWithKim();
     await home.update("pond", { node: home.id(node) });
-    const owned = (await home.feature().ownedBy?.(kim)) ?? [];
+    const owned = (await home.feature().ownedBy?.(kim, home.mesh.caller())) ?? [];
     expect(owned).toMatchObject([{ description: "Report URL of the sensor pond" }]);
     for (const each of owned) await home.mesh.run(each.takeOver(home.mesh.caller()));
     home.inactiveUsers.add(kim);

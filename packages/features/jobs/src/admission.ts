@@ -17,7 +17,7 @@ import {
 } from "./model/definition.ts";
 import { usesHardware } from "./model/placement.ts";
 import { timestampOf } from "./model/runs.ts";
-import { demandNotRevoked, hasLostRole, suspensionOf } from "./revocation.ts";
+import { demandNotStolen, hasLostRole, suspensionOf } from "./revocation.ts";
 import type { ReplacedJobs } from "./roles/replaced-jobs.ts";
 
 /** Checked on admission, because the scope of the API token that signed a job is not known for as long as the job runs. */
@@ -69,7 +69,7 @@ export class Admission {
     // A schedule outlives its user's login. A one-off job does not need to, so an old login cannot backdate one.
     await this.#checkSignature(job, !startsOnce);
     if (job.state !== "active") return job;
-    demandNotRevoked(this.#components, job);
+    demandNotStolen(this.#components, job);
     if (isStanding(job) && known?.state !== "active") await confirmRevision(this.#components, job);
     return job;
   }

@@ -13,7 +13,7 @@ import {
   type SignedJob,
 } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
-import { demandNotRevoked } from "./revocation.ts";
+import { demandTriggerable } from "./revocation.ts";
 
 /** It cannot occur in a JWT. */
 const SEPARATOR = "~";
@@ -32,7 +32,7 @@ export function delegableSchedule(components: DelegationComponents, name: string
   // The keepers of its secrets admit each copy only at a user's request.
   if (job.secrets !== undefined && runsAnywhere(job))
     throw new MeshError("FAILED_PRECONDITION", `${name} has secrets, so it must be placed on specific nodes`);
-  demandNotRevoked(components, job);
+  demandTriggerable(components, job);
   return job;
 }
 

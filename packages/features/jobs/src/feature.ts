@@ -9,6 +9,7 @@ import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
 import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
+import { clusterTheftWatch } from "./cluster/theft-watch.ts";
 import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
 import { lazyRunner } from "./lazy-runner.ts";
@@ -102,11 +103,12 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   const spareSandbox = backgroundService("spare sandbox", (subscriptions) =>
     subscriptions.add(() => stopping.abort()),
   );
+  const inClusters = { ...context, clusters: ports.clusters };
   const pinSockets = { name: "job pins", start: async () => undefined, stop: () => pins.stop() };
 
   return {
     procedures: [
-      ...withClusterJobs(procedures, { ...context, clusters: ports.clusters }),
+      ...withClusterJobs(procedures, inClusters),
       ...attachments.procedures,
       ...directories.procedures,
       ...terminals.procedures,
@@ -132,7 +134,14 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       ...terminals.services,
       containerSweep,
       evictionPolicyRemoval(ports.clusters, context.clock),
+      clusterTheftWatch(inClusters),
     ],
+    ownedBy: async (userId, call) =>
+      (await import("./cluster/owned-schedules.ts")).schedulesOwnedBy(
+        inClusters,
+        context.trust.view.users.get(userId)?.name,
+        call,
+      ),
     async followTimeZone(timeZone, call) {
       if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type JobSpecInput, listJobs, pauseJob, resumeJob, submitJob } from "./contract/index.ts";
-import { REVOKED, ROLE_LAPSED, signerRemoved } from "./contract/views.ts";
+import { type JobSpecInput, listJobs, pauseJob, resumeJob, submitJob, triggerJob } from "./contract/index.ts";
+import { REVOKED, ROLE_LAPSED, signerRemoved, signerStolen } from "./contract/views.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 const id = "task";
@@ -61,6 +61,61 @@ describe.each(["all", "anywhere"] as const)("a job placed on %s, whose signing n
     await mesh.clock.advance(10_000);
     expect(runner.running).toHaveLength(1);
   });
+});
+
+describe("after a user is removed as stolen,", () => {
+  const reason = signerStolen("ada");
+  const asBob = { user: "bob" };
+  const schedule = { cron: "@yearly" };
+
+  async function withJob(spec: object): Promise<JobMesh> {
+    const mesh = await JobMesh.start(["pi-a"]);
+    await mesh.submit({ name: id, command: ["sleep", "infinity"], placement: { kind: "all" }, ...spec });
+    await mesh.clock.advance(1_000);
+    return mesh;
+  }
+
+  async function expectStopped(mesh: JobMesh): Promise<void> {
+    const { runner } = mesh.machine("pi-a");
+    expect(runner.running).toHaveLength(1);
+    mesh.users.removeAsStolen("ada");
+    await mesh.clock.advance(70_000);
+    expect([mesh.started.length, runner.running.length]).toEqual([1, 0]);
+  }
+
+  it.each([{}, { service: true }, { service: true, placement: { kind: "anywhere" } }])(
+    "their running job is stopped (%j)",
+    async (spec) => expectStopped(await withJob(spec)),
+  );
+
+  it("a run of their schedule that another user has triggered is stopped", async () => {
+    const mesh = await withJob({ schedule });
+    await mesh.call(triggerJob, { id }, asBob);
+    await mesh.clock.advance(1_000);
+    await expectStopped(mesh);
+  });
+
+  it("their job is shown as suspended because of the theft", async () => {
+    const mesh = await withJob({ schedule });
+    mesh.users.removeAsStolen("ada");
+    expect((await mesh.call(listJobs, {}, asBob)).items).toMatchObject([{ state: "waiting", reason }]);
+  });
+
+  it.each([
+    { isPaused: false, error: reason },
+    { isPaused: true, error: "has commands from ada" },
+  ])(
+    "neither a rule nor a user can start their schedule (paused: $isPaused)",
+    async ({ error, isPaused }) => {
+      const mesh = await withJob({ schedule });
+      const { submissions } = mesh.scheduler("pi-a").api;
+      const grant = await submissions.grant(id, mesh.node("pi-a").id, mesh.users.signer("bob"));
+      mesh.users.removeAsStolen("ada");
+      if (isPaused) await mesh.call(pauseJob, { id }, asBob);
+      await expect(submissions.triggerGranted(id, grant)).rejects.toThrow(error);
+      await expect(mesh.call(triggerJob, { id }, asBob)).rejects.toThrow(error);
+    },
+  );
 });
 
 it("reports immediately, and only once, that a revocation suspended a nightly job", async () => {

@@ -1,8 +1,8 @@
-// A stolen node can sign for the users who have logged in on it, so no job outlives the theft of the node on which it was signed.
+// No job outlives the theft of its user, or of the node on which it was signed: that node can sign for all who have logged in on it.
 import type { Author } from "@pi-controller/feature";
 import { SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { REVOKED, ROLE_LAPSED, signerRemoved } from "./contract/views.ts";
+import { REVOKED, ROLE_LAPSED, signerRemoved, signerStolen } from "./contract/views.ts";
 import type { JobStore } from "./history/job-store.ts";
 import type { Journal } from "./history/journal.ts";
 import type { Members } from "./members.ts";
@@ -15,23 +15,45 @@ type Context = Pick<SchedulerContext, "evidence">;
 
 const CHECK_EVERY_MS = 10_000;
 
-export function isRevoked({ evidence }: Context, { signed }: AcceptedJob): boolean {
-  return !evidence.recallIntent(signed.signature).isNodeTrusted;
+/** Why a job may be a thief's; undefined unless its node or its user was stolen. */
+export function theftOf({ evidence }: Context, { signed, submittedBy }: AcceptedJob): string | undefined {
+  const { isNodeTrusted, isUserStolen } = evidence.recallIntent(signed.signature);
+  if (isUserStolen === true) return signerStolen(submittedBy);
+  return isNodeTrusted ? undefined : REVOKED;
 }
 
 /** @throws MeshError UNAUTHENTICATED */
-export function demandNotRevoked(context: Context, job: AcceptedJob): void {
-  if (isRevoked(context, job)) throw new MeshError("UNAUTHENTICATED", REVOKED);
+export function demandNotStolen(context: Context, job: AcceptedJob): void {
+  const theft = theftOf(context, job);
+  if (theft !== undefined) throw new MeshError("UNAUTHENTICATED", theft);
+}
+
+/**
+ * A triggered run is signed by whoever triggers it, and a pause by whoever pauses, so neither may vouch for a thief's commands.
+ *
+ * @throws MeshError UNAUTHENTICATED or FAILED_PRECONDITION
+ */
+export function demandTriggerable(context: Context, schedule: AcceptedJob): void {
+  const { id, untrustedAuthor } = schedule;
+  demandNotStolen(context, schedule);
+  if (untrustedAuthor !== undefined) throw needsTakeover(id, untrustedAuthor);
+}
+
+export function needsTakeover(id: string, author: string): MeshError {
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `${id} has commands from ${author}, and would gain your rights. Read it, and then run: pictl jobs resume ${id} --take-over`,
+    { reason: "NEEDS_TAKEOVER", manual: "guides/jobs#what-the-job-may-do" },
+  );
 }
 
 /** Why a job cannot run until a user signs it again; undefined if it can. */
-export function suspensionOf({ evidence }: Context, job: AcceptedJob): string | undefined {
-  const { credential, isNodeTrusted, isUserStolen, signer } = evidence.recallIntent(job.signed.signature);
-  if (!isNodeTrusted) return REVOKED;
-  if (!isStanding(job)) return undefined;
+export function suspensionOf(context: Context, job: AcceptedJob): string | undefined {
+  const theft = theftOf(context, job);
+  if (theft !== undefined || !isStanding(job)) return theft;
+  const { credential, signer } = context.evidence.recallIntent(job.signed.signature);
   const authors = authorsNeededBy(job);
-  if (isUserStolen === true || (signer === undefined && authors.includes("user")))
-    return signerRemoved(job.submittedBy);
+  if (signer === undefined && authors.includes("user")) return signerRemoved(job.submittedBy);
   return authors.includes("api-token") && credential === "revoked" ? ROLE_LAPSED : undefined;
 }
 

@@ -5,11 +5,12 @@ import { MeshError, type SignatureProblem } from "@pi-controller/schema";
 import { rightsOf } from "./admission.ts";
 import type { Submissions } from "./api/submissions.ts";
 import { deleteJob, READ_JOB_CONTENTS, RUN_JOBS } from "./contract/jobs.ts";
+import { REVOKED } from "./contract/views.ts";
 import type { JobStore } from "./history/job-store.ts";
 import { haveSameOutcome, type LostJobs } from "./lost-jobs.ts";
 import { type AcceptedJob, digestOf, supersedes } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
-import { authorsNeededBy, hasLostRole, isRevoked, suspensionOf } from "./revocation.ts";
+import { authorsNeededBy, hasLostRole, suspensionOf, theftOf } from "./revocation.ts";
 import type { StandingJobs } from "./standing-jobs.ts";
 
 export interface SignedJobsComponents extends Pick<SchedulerContext, "calls" | "evidence"> {
@@ -132,9 +133,10 @@ export class SignedJobs {
     return { ...signed, description: describe(job), problem: problem ?? this.#ownProblem(job) };
   }
 
-  /** An API token's signature outlives the node that it was used on, and a password reset. A job or its role does not. */
+  /** An API token's signature outlives the node that it was used on, a password reset, and a time in which its user was disabled. A job or its role does not. */
   #ownProblem(job: AcceptedJob): SignatureProblem | undefined {
-    if (job.state === "active" && isRevoked(this.#components, job)) return "node-removed";
+    const theft = job.state === "active" ? theftOf(this.#components, job) : undefined;
+    if (theft !== undefined) return theft === REVOKED ? "node-removed" : "user-removed";
     // A paused job counts, because rules can run it.
     return job.state !== "deleted" && hasLostRole(this.#components, job) ? "credential-unknown" : undefined;
   }

@@ -9,7 +9,7 @@ import { signedRecordId } from "./signature-list.ts";
 export interface DependentsComponents extends Pick<FeatureContext, "now" | "trust"> {
   readonly nodes: Pick<FeatureContext["nodes"], "self">;
   readonly sources: () => readonly SignedRecordSource[];
-  readonly ownedBy: (userId: string) => Promise<readonly OwnedObject[]>;
+  readonly ownedBy: (userId: string, call: CallContext) => Promise<readonly OwnedObject[]>;
 }
 
 /** A signed record or an owned object. */
@@ -29,6 +29,7 @@ export interface Holding
 export async function holdingsOf(
   components: DependentsComponents,
   removal: Removal,
+  call: CallContext,
 ): Promise<{ readonly holdings: Holding[]; readonly unlisted: string[] }> {
   const loss = new AccessLoss(removal, components.trust.view);
   const holdings: Holding[] = [];
@@ -43,7 +44,7 @@ export async function holdingsOf(
       holdings.push(...(holdingOf(components, loss, source, record) ?? []));
   }
   for (const owner of loss.owners) {
-    for (const owned of await components.ownedBy(owner.id).catch(note))
+    for (const owned of await components.ownedBy(owner.id, call).catch(note))
       holdings.push(...(ownedHoldingOf(components, loss, owner, owned) ?? []));
   }
   return { holdings, unlisted };

@@ -1,6 +1,6 @@
 import type { Feature, FeatureContext, OwnedObject, SignedRecordSource } from "@pi-controller/feature";
 import type { ProblemSource } from "@pi-controller/feature/problems";
-import { implement } from "@pi-controller/procedures";
+import { type CallContext, implement } from "@pi-controller/procedures";
 import { listSignatures, planRemoval, removeSignedRecord, renewSignatures } from "./contract/index.ts";
 import type { Removals } from "./removals.ts";
 
@@ -8,7 +8,7 @@ export interface SignaturesPorts {
   /** The signed records of all features. Called only after the member is assembled. */
   readonly sources: () => readonly SignedRecordSource[];
   /** `Feature.ownedBy` of all features. */
-  readonly ownedBy: (userId: string) => Promise<readonly OwnedObject[]>;
+  readonly ownedBy: (userId: string, call: CallContext) => Promise<readonly OwnedObject[]>;
 }
 
 export type SignaturesFeature = Feature & Pick<Removals, "takeOver">;

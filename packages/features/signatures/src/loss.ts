@@ -44,19 +44,22 @@ export class AccessLoss {
   /** The users whose objects may be affected. */
   get owners(): readonly User[] {
     const { apiTokens, clientCertificates, users } = this.#view;
-    const { id, kind } = this.removal;
+    const { id, kind, stolen } = this.removal;
     if (kind === "role") return this.users;
+    if (kind === "node") return stolen === true ? [...users.values()] : [];
     const owner = users.get((apiTokens.get(id) ?? clientCertificates.get(id))?.user ?? id);
     return owner === undefined ? [] : [owner];
   }
 
-  /** Whether an API token or client certificate of one of `owners` is revoked. */
+  /** Whether a session, API token or client certificate of one of `owners` is revoked, or ends with a stolen node or password. */
   revokes(credentialId: string | undefined): boolean {
     const { apiTokens, clientCertificates } = this.#view;
-    const { ends = [], id, keeps } = this.removal;
+    const { ends = [], id, keeps, kind, stolen } = this.removal;
     if (credentialId === undefined || credentialId === keeps) return false;
-    // Of all changes of a user, only a logout revokes them. A reset replaces the key that has signed the tokens.
+    if (kind === "node") return credentialId.startsWith(`${id}/`) || apiTokens.get(credentialId)?.node === id;
     const isLogout = ends.includes("client-certificate");
+    const isReset = ends.includes("api-token") && !isLogout;
+    if (isReset) return stolen === true && !clientCertificates.has(credentialId);
     return (
       credentialId === id ||
       (isLogout && (apiTokens.has(credentialId) || clientCertificates.has(credentialId)))

@@ -9,6 +9,7 @@ import { Removals, type RemovalsComponents } from "./removals.ts";
 const BOB: Removal = { kind: "user", id: "bob" };
 const TOKEN: Removal = { kind: "api-token", id: "deploy" };
 const RETIRED: Removal = { kind: "node", id: "shed" };
+const RESET: Removal = { kind: "user-change", id: "bob", ends: ["api-token"] };
 const STOLEN: Removal = { ...RETIRED, stolen: true };
 const DEMOTED: Removal = { kind: "user-change", id: "bob", ends: ["roles"], roles: ["reader"] };
 const NOTES = { verbs: ["update"], resources: ["notes"] };
@@ -157,6 +158,10 @@ describe("the plan of a removal", () => {
     ["token", TOKEN, ["pin stays"]],
     ["stolen token", { ...TOKEN, stolen: true }, ["pin stops"]],
     ["logout after a theft", { ...removalOfTokens("bob"), stolen: true }, ["pin stops"]],
+    ["reset", RESET, []],
+    ["reset after a theft", { ...RESET, stolen: true }, ["pin stops"]],
+    ["retired node", RETIRED, []],
+    ["stolen node", STOLEN, ["pin stops"]],
   ])("says of each owned object whether it stops with a %s", async (_what, removal, expected) => {
     const { owned, planned } = start();
     const pin = { kind: "reservation", rights: [], takeOver: down };

@@ -29,7 +29,7 @@ export class Removals {
   /** @throws MeshError NOT_FOUND, because an empty plan would read as an all-clear */
   async plan(removal: Removal, call: CallContext): Promise<RemovalPlan> {
     this.#requireKnown(removal);
-    const { holdings: all, unlisted } = await holdingsOf(this.#components, removal);
+    const { holdings: all, unlisted } = await holdingsOf(this.#components, removal, call);
     const holdings = all.filter((holding) => mayTakeOver(call, holding));
     const items = holdings.map(({ description, kind, obstacle, stops, isUnsigned }) => ({
       kind,
@@ -57,7 +57,7 @@ export class Removals {
    * @throws MeshError FAILED_PRECONDITION if the removal must not follow
    */
   async takeOver(removal: Removal & Takeover, call: CallContext, signWithPassword: Sign): Promise<void> {
-    const { holdings, unlisted } = await holdingsOf(this.#components, removal);
+    const { holdings, unlisted } = await holdingsOf(this.#components, removal, call);
     const allowed = holdings.filter((holding) => mayTakeOver(call, holding));
     const wanted = this.#seenAmong(allowed, removal.planId).filter(({ obstacle }) => obstacle === null);
     const signIntent = await this.#signer(removal, wanted, call, signWithPassword);

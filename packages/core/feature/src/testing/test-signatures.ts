@@ -23,6 +23,7 @@ export class TestSignatures {
   readonly #rights = new Map<string, (access: Access) => boolean>();
   readonly #loginSerials = new Map<string, number>();
   readonly #removedNodes = new Set<NodeId>();
+  readonly #stolenUsers = new Set<string>();
 
   observe(listener: () => void): Unsubscribe {
     this.#listeners.add(listener);
@@ -49,6 +50,11 @@ export class TestSignatures {
     if (problem === undefined) this.#problems.delete(user);
     else this.#problems.set(user, problem);
     this.notify();
+  }
+
+  removeAsStolen(user: string): void {
+    this.#stolenUsers.add(user);
+    this.setProblem(user, "user-removed");
   }
 
   /** Makes the signatures that a user has made on any node so far fail with `login-ended`. Later ones are valid. */
@@ -112,7 +118,15 @@ export class TestSignatures {
         // Roles have no rules here, so only an admin holds one.
         const holdsRole = () =>
           signer !== undefined && signer.refusal({ verb: "update", resource: "mesh" }) === undefined;
-        return { signer, credential, holdsRole, userId: user, isNodeTrusted: !this.#removedNodes.has(node) };
+        return {
+          signer,
+          credential,
+          holdsRole,
+          userId: user,
+          node,
+          isUserStolen: this.#stolenUsers.has(user),
+          isNodeTrusted: !this.#removedNodes.has(node),
+        };
       },
     };
   }

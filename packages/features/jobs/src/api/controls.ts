@@ -7,7 +7,7 @@ import type { JobStore } from "../history/job-store.ts";
 import { signalAtNode } from "../messages.ts";
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
 import type { SchedulerContext } from "../ports.ts";
-import { suspensionOf } from "../revocation.ts";
+import { demandTriggerable, needsTakeover, suspensionOf } from "../revocation.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import { type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
 import type { LocalHistory } from "./local-history.ts";
@@ -77,11 +77,7 @@ export class JobControls {
     return this.#setState(id, "active", call, (job) => {
       const author = this.#untrustedAuthorOf(job, call);
       if (author === undefined || takeOver === true) return undefined;
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `${id} has commands from ${author}, and would gain your rights. Read it, and then run: pictl jobs resume ${id} --take-over`,
-        { reason: "NEEDS_TAKEOVER", manual: "guides/jobs#what-the-job-may-do" },
-      );
+      throw needsTakeover(id, author);
     });
   }
 
@@ -116,6 +112,7 @@ export class JobControls {
     const job = this.#standing(id);
     if (job.spec.schedule === undefined)
       throw new MeshError("FAILED_PRECONDITION", `${id} is a service, not a schedule`);
+    demandTriggerable(this.#components, job);
     return this.localView(await this.#components.submissions.trigger(job, call));
   }
 

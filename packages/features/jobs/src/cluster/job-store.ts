@@ -8,6 +8,7 @@ import {
   CRON_JOBS_PATH,
   ID_LABEL,
   isOwnedBy,
+  isPausedAfterTheft,
   JOBS_PATH,
   NAME_LABEL,
   NAMESPACE,
@@ -18,6 +19,7 @@ import {
   type StoredJob,
   type Submission,
   submissionOf,
+  THEFT_ANNOTATION,
 } from "./kube-objects.ts";
 import { type LogPage, type LogPosition, logPageOf, logQuery } from "./log-pages.ts";
 import { cronJobManifest, jobManifest, secretManifest } from "./manifests.ts";
@@ -118,10 +120,17 @@ export class JobStore {
   }
 
   /** @param now runs that were due before this timestamp are not made up for */
-  async resume({ metadata, spec }: CronJob, now: string): Promise<void> {
+  async resume(cronJob: CronJob, now: string): Promise<void> {
+    const { metadata, spec } = cronJob;
+    if (isPausedAfterTheft(cronJob)) await this.noteTheft(cronJob, "resumed");
     if (spec.suspend !== true) return;
     await this.#merge(`${CRON_JOBS_PATH}/${metadata.name}/status`, { status: { lastScheduleTime: now } });
     await this.#merge(`${CRON_JOBS_PATH}/${metadata.name}`, { spec: { suspend: false } });
+  }
+
+  async noteTheft({ metadata }: CronJob, state: "paused" | "resumed"): Promise<void> {
+    const annotations = { [THEFT_ANNOTATION]: state };
+    await this.#merge(`${CRON_JOBS_PATH}/${metadata.name}`, { metadata: { annotations } });
   }
 
   /** Kubernetes then stops and deletes its pods, and deletes its Secret. */

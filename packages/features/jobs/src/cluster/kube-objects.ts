@@ -22,6 +22,8 @@ export const NAME_LABEL = "pi-controller.io/job-name";
 export const SUBMISSION_ANNOTATION = "pi-controller.io/submission";
 /** On a Job or pod that a user has stopped. */
 export const CANCELLED_ANNOTATION = "pi-controller.io/cancelled";
+/** On a CronJob whose user or node was stolen: `paused`, and `resumed` once a user has decided to keep it. */
+export const THEFT_ANNOTATION = "pi-controller.io/after-theft";
 /** The name of the only container. */
 export const CONTAINER = "job";
 
@@ -31,6 +33,8 @@ export const submissionSchema = z.object({
   spec: jobSpecSchema,
   secretNames: z.array(z.string()),
   submittedBy: z.string(),
+  /** The ids of that user, and of the node that they were connected to. Releases up to 0.4.0 did not record them. */
+  signer: z.object({ user: z.string(), node: z.string().optional() }).optional(),
   submittedAt: timestampSchema,
   correlationId: correlationIdSchema,
   /** The schedule that this job was triggered from. */
@@ -64,6 +68,10 @@ export function isOwnedBy(child: KubeObject, owner: KubeObject): boolean {
 
 export function isCancelled({ metadata }: KubeObject): boolean {
   return metadata.annotations?.[CANCELLED_ANNOTATION] !== undefined;
+}
+
+export function isPausedAfterTheft({ metadata }: KubeObject): boolean {
+  return metadata.annotations?.[THEFT_ANNOTATION] === "paused";
 }
 
 /** @returns the condition that says how a Job has ended; undefined while it is active */

@@ -33,7 +33,7 @@ import {
 } from "./procedures.ts";
 import { RequestVerifier, type VerifierComponents } from "./signed-requests.ts";
 import { checkClusterSpec } from "./unsupported.ts";
-import { jobViewOf, runsOf } from "./views.ts";
+import { jobViewOf, runsOf, theftReasonOf } from "./views.ts";
 
 const MAX_RUNS = 200;
 
@@ -44,7 +44,7 @@ export interface ServerComponents extends VerifierComponents {
 }
 
 export function serverProcedures(components: ServerComponents): Implementation[] {
-  const { clusters, now } = components;
+  const { clusters, evidence, now } = components;
   const verifier = new RequestVerifier(components);
   // One at a time, so that each sees the Job of the one before.
   const triggers = new SerialQueue();
@@ -60,6 +60,10 @@ export function serverProcedures(components: ServerComponents): Implementation[]
       await verifier.verify(definition.name, request, call);
       return withServer(request, (server) => work(server, request, call));
     });
+  const signerOf = ({ signature }: SignedRequest): Submission["signer"] => {
+    const { node, userId } = evidence.recallIntent(signature);
+    return { user: userId, node };
+  };
   return [
     implement(listOnServer, (input) => withServer(input, (server) => server.list())),
     implement(findOnServer, (input, call) => withServer(input, (server) => server.find(input.id, call))),
@@ -67,14 +71,14 @@ export function serverProcedures(components: ServerComponents): Implementation[]
       withServer(input, (server) => server.readOutput(input.id, input.run, input.cursor)),
     ),
     implement(challengeOnServer, () => verifier.issueChallenge()),
-    signed(submitOnServer, (server, { body, id }, call) =>
-      server.submit({ id, ...parseInput(submitBodySchema, parseJson(body), "job") }, call),
-    ),
-    signed(triggerOnServer, (server, { body, id }, call) =>
-      triggers.run(() =>
-        server.trigger(id, parseInput(triggerBodySchema, parseJson(body), "trigger").copyId, call),
-      ),
-    ),
+    signed(submitOnServer, (server, request, call) => {
+      const job = parseInput(submitBodySchema, parseJson(request.body), "job");
+      return server.submit({ ...job, id: request.id, signer: signerOf(request) }, call);
+    }),
+    signed(triggerOnServer, (server, request, call) => {
+      const { copyId } = parseInput(triggerBodySchema, parseJson(request.body), "trigger");
+      return triggers.run(() => server.trigger(request.id, { id: copyId, signer: signerOf(request) }, call));
+    }),
     ...(Object.keys(changeOnServer) as JobAction[]).map((action) =>
       signed(changeOnServer[action], (server, { id }) => server.change(id, action)),
     ),
@@ -99,8 +103,9 @@ class ClusterJobServer {
       copyOf,
       id,
       secrets,
+      signer,
       spec,
-    }: Pick<Submission, "copyOf" | "id" | "spec"> & { readonly secrets: SecretValues },
+    }: Pick<Submission, "copyOf" | "id" | "signer" | "spec"> & { readonly secrets: SecretValues },
     { correlationId, requester }: CallContext,
   ): Promise<Job> {
     checkClusterSpec(spec);
@@ -111,6 +116,7 @@ class ClusterJobServer {
       spec,
       secretNames: Object.keys(secrets),
       submittedBy: requester.userName,
+      signer,
       submittedAt: new Date(this.#nowMs).toISOString(),
       correlationId,
     };
@@ -118,13 +124,14 @@ class ClusterJobServer {
     return this.#viewOf(await this.#get(id));
   }
 
-  /** @throws MeshError FAILED_PRECONDITION if the overlap policy forbids another run now. Kubernetes cannot queue one */
-  async trigger(id: string, copyId: string, call: CallContext): Promise<Job> {
+  /** @throws MeshError FAILED_PRECONDITION after a theft, or if the overlap policy forbids another run now. Kubernetes cannot queue one */
+  async trigger(id: string, copy: Pick<Submission, "id" | "signer">, call: CallContext): Promise<Job> {
     const stored = await this.#get(id);
-    cronJobOf(stored);
+    const theft = theftReasonOf(cronJobOf(stored), stored.submission);
+    if (theft !== undefined) throw new MeshError("FAILED_PRECONDITION", theft);
     const { schedule, ...spec } = stored.submission.spec;
     // The request may be a repetition.
-    const others = stored.jobs.filter(({ metadata }) => submissionOf(metadata)?.id !== copyId);
+    const others = stored.jobs.filter(({ metadata }) => submissionOf(metadata)?.id !== copy.id);
     if (schedule?.overlap === "replace") await this.#store.cancel({ ...stored, jobs: others });
     else if (schedule?.overlap !== "allow" && others.some((job) => outcomeOf(job) === undefined)) {
       throw new MeshError(
@@ -132,7 +139,7 @@ class ClusterJobServer {
         `Job ${id} was not started, because its previous run has not finished`,
       );
     }
-    return this.submit({ id: copyId, copyOf: id, spec, secrets: await this.#store.secretsOf(stored) }, call);
+    return this.submit({ ...copy, copyOf: id, spec, secrets: await this.#store.secretsOf(stored) }, call);
   }
 
   async list(): Promise<Job[]> {

@@ -52,7 +52,7 @@ export function sendSigned<Output extends z.ZodType>(
 }
 
 export interface VerifierComponents {
-  readonly evidence: Pick<UserEvidence, "verifyIntent">;
+  readonly evidence: Pick<UserEvidence, "recallIntent" | "verifyIntent">;
   /** Creates a ULID. */
   readonly newId: () => string;
 }

@@ -1,11 +1,19 @@
 // Describes Kubernetes' objects as our jobs and runs.
 import type { CronJob, KubeJob, KubePod } from "@pi-controller/kube/objects";
 import { describeExit, diagnosePod } from "@pi-controller/kube/pod-diagnosis";
-import { type Job, jobKindOf, MAX_REASON_LENGTH, type Run } from "../contract/index.ts";
+import { type Job, jobKindOf, MAX_REASON_LENGTH, type Run, signerStolen } from "../contract/index.ts";
 import { nameOf } from "../model/check-spec.ts";
 import { lastFailureText } from "../model/job-view.ts";
 import { kubernetesTimes } from "./cron-schedule.ts";
-import { isCancelled, isOwnedBy, outcomeOf, type StoredJob, submissionOf } from "./kube-objects.ts";
+import {
+  isCancelled,
+  isOwnedBy,
+  isPausedAfterTheft,
+  outcomeOf,
+  type StoredJob,
+  type Submission,
+  submissionOf,
+} from "./kube-objects.ts";
 
 const SCHEDULED_FOR = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
@@ -51,6 +59,11 @@ export function jobViewOf(stored: StoredJob, cluster: string, nowMs: number): Jo
   };
 }
 
+/** @returns undefined unless a theft has paused the schedule */
+export function theftReasonOf(cronJob: CronJob, { submittedBy }: Submission): string | undefined {
+  return isPausedAfterTheft(cronJob) ? signerStolen(submittedBy) : undefined;
+}
+
 function nextTimeOf({ spec: { schedule, timeZone = "UTC" } }: CronJob, nowMs: number): number | undefined {
   try {
     return kubernetesTimes({ cron: schedule, timeZone }, nowMs, 1)[0];
@@ -60,9 +73,13 @@ function nextTimeOf({ spec: { schedule, timeZone = "UTC" } }: CronJob, nowMs: nu
   }
 }
 
-function jobStateOf({ cronJob, jobs }: StoredJob, runs: readonly Run[]): Pick<Job, "state" | "reason"> {
+function jobStateOf(
+  { cronJob, jobs, submission }: StoredJob,
+  runs: readonly Run[],
+): Pick<Job, "state" | "reason"> {
   const latest = runs.at(-1);
-  if (cronJob?.spec.suspend === true) return { state: "paused", reason: null };
+  if (cronJob?.spec.suspend === true)
+    return { state: "paused", reason: theftReasonOf(cronJob, submission) ?? null };
   if (runs.some(({ state }) => state === "running")) return { state: "running", reason: null };
   if (jobs.some((job) => outcomeOf(job) === undefined)) {
     return { state: "waiting", reason: latest?.state === "waiting" ? latest.reason : null };

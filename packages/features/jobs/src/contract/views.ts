@@ -210,8 +210,9 @@ export const jobProgressSchema = z.object({
 });
 export type JobProgress = z.infer<typeof jobProgressSchema>;
 
-/** Ends the `reason` of every suspended job. */
+/** One of these two ends the `reason` of every suspended job. */
 const REMEDY = "; resume it, or run pictl security signatures renew";
+const REMEDY_AFTER_THEFT = "; delete it, or resume it if you have read it and trust it";
 export const REVOKED: string = `the job was signed on a node that is no longer a member${REMEDY}`;
 export const ROLE_LAPSED: string = `the job lost its role, because the token or login that signed it was revoked${REMEDY}`;
 
@@ -219,9 +220,13 @@ export function signerRemoved(userName: string): string {
   return `the job acts on behalf of ${userName}, who has been disabled or removed${REMEDY}`;
 }
 
+export function signerStolen(userName: string): string {
+  return `the job may be a thief's, because the access of ${userName} was stolen${REMEDY_AFTER_THEFT}`;
+}
+
 /** Whether the `reason` of a job or run says that the job is suspended. */
 export function isSuspension(reason: string | null): boolean {
-  return reason?.endsWith(REMEDY) ?? false;
+  return [REMEDY, REMEDY_AFTER_THEFT].some((remedy) => reason?.endsWith(remedy) === true);
 }
 
 /** Whether a job waits for a user to resume it. The API reports it as `waiting`. */

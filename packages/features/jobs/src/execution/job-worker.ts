@@ -1,5 +1,4 @@
 import { unlessLate } from "@pi-controller/runtime";
-import { REVOKED } from "../contract/views.ts";
 import type { Homes } from "../directories/homes.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Loop } from "../job-loops.ts";
@@ -18,7 +17,7 @@ import { type Attempt, givenUp, type Progress, unfinishedAttempt } from "../mode
 import { type Ending, endRun, type RunRecord, runIdOf } from "../model/runs.ts";
 import type { OldCopyWatch } from "../old-copy.ts";
 import type { LocksPort, SchedulerContext } from "../ports.ts";
-import { isRevoked } from "../revocation.ts";
+import { theftOf } from "../revocation.ts";
 import type { JobLock } from "./job-lock.ts";
 import type { StartupCheck } from "./startup-check.ts";
 import { LOCK_LOST, Task, type TaskComponents } from "./task.ts";
@@ -262,7 +261,13 @@ export class JobWorker {
     if (schedule?.state === "deleted" && schedule.submittedAtMs >= job.submittedAtMs)
       return cancelled("the job was deleted");
     if (this.#lock?.isLost) return LOCK_LOST;
-    if (task.hasStarted && isRevoked(this.#components, task.job)) return cancelled(REVOKED);
+    // A run that has not started fails by itself. A copy is signed by whoever has triggered it, so its schedule counts too.
+    const theft =
+      (task.hasStarted ? theftOf(this.#components, task.job) : undefined) ??
+      (schedule && schedule.submittedAtMs <= job.submittedAtMs
+        ? theftOf(this.#components, schedule)
+        : undefined);
+    if (theft !== undefined) return cancelled(theft);
     if (runsAnywhere(job) !== (this.#lock !== undefined)) return cancelled("the job's placement has changed");
     if (!task.job.spec.service && !job.spec.service) return undefined;
     if (task.slot !== job.revision)

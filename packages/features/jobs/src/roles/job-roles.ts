@@ -15,7 +15,7 @@ import {
   supersedes,
 } from "../model/definition.ts";
 import type { SchedulerContext } from "../ports.ts";
-import { demandNotRevoked } from "../revocation.ts";
+import { demandNotStolen } from "../revocation.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import { runEvidence, runOfEvidence, runOfToken, runToken } from "./credentials.ts";
 import type { ReplacedJobs } from "./replaced-jobs.ts";
@@ -122,7 +122,7 @@ export class JobRoles {
 
   #intentOf(job: AcceptedJob): JobRun["intents"][number] {
     const { signature, text } = job.signed;
-    demandNotRevoked(this.#components, job);
+    demandNotStolen(this.#components, job);
     return checkDelegated(this.#components, job) ?? { signature, digest: digestOf(text) };
   }
 }

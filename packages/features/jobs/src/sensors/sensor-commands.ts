@@ -7,13 +7,12 @@ import { RESERVE_PINS } from "../admission.ts";
 import type { SecretValues } from "../contract/attachments.ts";
 import { deleteJob, RUN_JOBS, submitJob } from "../contract/jobs.ts";
 import { jobWithTimeZone } from "../contract/spec.ts";
-import { REVOKED } from "../contract/views.ts";
 import type { JobStore } from "../history/job-store.ts";
 import { checkSpec } from "../model/check-spec.ts";
 import type { AcceptedJob } from "../model/definition.ts";
 import { usesHardware } from "../model/placement.ts";
 import type { SchedulerContext } from "../ports.ts";
-import { isRevoked } from "../revocation.ts";
+import { theftOf } from "../revocation.ts";
 import { machineSeconds } from "../runner/run-spec.ts";
 import type { Runner } from "../runner/runner.ts";
 import type { StandingJobs } from "../standing-jobs.ts";
@@ -50,7 +49,8 @@ export class SensorCommands {
     await this.#components.standing.refresh(jobNameOf(sensor));
     const job = this.#jobOf(sensor);
     const command = job && commandOf(job.spec);
-    if (job === undefined || command === undefined || isRevoked(this.#components, job)) return undefined;
+    if (job === undefined || command === undefined || theftOf(this.#components, job) !== undefined)
+      return undefined;
     return { command, secretNames: job.secrets?.names ?? [] };
   }
 
@@ -124,7 +124,8 @@ export class SensorCommands {
         `nobody has signed it. Check it, and give it again with pictl devices update ${sensor} --command`,
       );
     if (job.state !== "active") return idle(`its job ${job.id} is ${job.state}`);
-    if (isRevoked(this.#components, job)) return idle(REVOKED);
+    const theft = theftOf(this.#components, job);
+    if (theft !== undefined) return idle(theft);
     const run = store.openRuns(job.id, nodes.self).find(({ slot }) => slot === job.revision);
     if (run?.state === "running") return { run: run.id };
     const reason = run?.reason ?? run?.restart?.reason ?? undefined;

@@ -314,7 +314,7 @@ it("keeps running a formula that was taken over before its author lost the right
   const home = await DeviceMesh.start({ x: NUMBER });
   await home.mesh.call(createDevice, { name: "copy", node: home.id(), ...formula("x") }, { user: "kim" });
   const kim = home.mesh.caller({ user: "kim" }).requester.userId ?? "";
-  for (const owned of (await home.feature().ownedBy?.(kim)) ?? [])
+  for (const owned of (await home.feature().ownedBy?.(kim, home.mesh.caller())) ?? [])
     await home.mesh.run(owned.takeOver(home.mesh.caller()));
   home.userWithout(seeing("x"));
   await home.run();

@@ -1,5 +1,5 @@
 // Loads the report URLs on first use, or at startup if this node has some or the mesh has a revocation.
-import type { Feature, OwnedObject } from "@pi-controller/feature";
+import type { OwnedObject } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { type Implementation, implement } from "@pi-controller/procedures";

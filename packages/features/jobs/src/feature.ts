@@ -4,10 +4,11 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import type { ClusterAccess } from "@pi-controller/kube";
 import type { CallContext, JobRuns } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
-import { backgroundService, Subscriptions } from "@pi-controller/runtime";
+import { backgroundService, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
 import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
+import type { ClusterSearchComponents } from "./cluster/cluster-search.ts";
 import { withClusterJobs } from "./cluster/index.ts";
 import { clusterTheftWatch } from "./cluster/theft-watch.ts";
 import { directoriesFeature } from "./directories/feature.ts";
@@ -21,6 +22,7 @@ import { oldCopyWatch } from "./old-copy.ts";
 import type { LocksPort } from "./ports.ts";
 import { jobProblemSource } from "./problems/problem-source.ts";
 import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
+import type { Runner } from "./runner/runner.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
 import type { SensorCommands } from "./sensors/sensor-commands.ts";
 import { jobRunsOf, serveScheduler } from "./serve.ts";
@@ -95,11 +97,6 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   );
   const procedures = serveScheduler(context, loader);
   const terminals = terminalFeature(context, { runner, signAsUser: ports.signAsUser });
-  // A new runner removes the containers that a power cut has left, which must not wait for the next run.
-  const containerSweep = backgroundService("job containers", () => {
-    if (context.hasRoot() && loader.hasJobs)
-      runner.list().catch((error: unknown) => context.logger.warn({ error }, "Could not list the runs"));
-  });
   const spareSandbox = backgroundService("spare sandbox", (subscriptions) =>
     subscriptions.add(() => stopping.abort()),
   );
@@ -132,16 +129,11 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       copies,
       loader,
       ...terminals.services,
-      containerSweep,
+      containerSweep(context, loader, runner),
       evictionPolicyRemoval(ports.clusters, context.clock),
       clusterTheftWatch(inClusters),
     ],
-    ownedBy: async (userId, call) =>
-      (await import("./cluster/owned-schedules.ts")).schedulesOwnedBy(
-        inClusters,
-        context.trust.view.users.get(userId)?.name,
-        call,
-      ),
+    ownedBy: clusterSchedules(inClusters),
     async followTimeZone(timeZone, call) {
       if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },
@@ -155,6 +147,27 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     conflicts: async () => (await loader.loaded?.conflicts(context.signatures)) ?? [],
     problems: jobProblemSource(context, loader, attachments.deposits),
     metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
+  };
+}
+
+/** A new runner removes the containers that a power cut has left, which must not wait for the next run. */
+function containerSweep(
+  context: Pick<FeatureContext, "hasRoot" | "logger">,
+  loader: SchedulerLoader,
+  runner: Pick<Runner, "list">,
+): Service {
+  return backgroundService("job containers", () => {
+    if (context.hasRoot() && loader.hasJobs)
+      runner.list().catch((error: unknown) => context.logger.warn({ error }, "Could not list the runs"));
+  });
+}
+
+function clusterSchedules(
+  components: ClusterSearchComponents & Pick<FeatureContext, "trust">,
+): NonNullable<Feature["ownedBy"]> {
+  return async (userId, call) => {
+    const { schedulesOwnedBy } = await import("./cluster/owned-schedules.ts");
+    return schedulesOwnedBy(components, components.trust.view.users.get(userId)?.name, call);
   };
 }
 

@@ -14,6 +14,7 @@ import {
 import * as z from "zod";
 import { MESH_ID, TOKEN_ID } from "../crypto/tokens.ts";
 import { lineageSchema } from "./lineage-schema.ts";
+import { theftFields } from "./theft-fields.ts";
 
 /** Bytes as base64url without padding (RFC 4648 section 5). */
 const bytes = (length: number) =>
@@ -210,12 +211,7 @@ export const userSchema = statement("user", {
   sessionsSince: z.int().min(1).optional(),
   /** Set on a former admin until a majority of the members has the demotion. */
   unconfirmedDemotion: z.literal(true).optional(),
-  /** Whether a disabled or deleted user's access was stolen. Absent if nobody has said so. */
-  stolen: z.boolean().optional(),
-  /** When the user was last disabled or deleted as stolen. Unlike `stolen`, it stays when they are enabled again. */
-  stolenAt: timestampSchema.optional(),
-  /** When the password was last reset as stolen. */
-  passwordStolenAt: timestampSchema.optional(),
+  ...theftFields,
   lineage,
 });
 

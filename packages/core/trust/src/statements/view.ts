@@ -149,11 +149,8 @@ export function viewOf(
   const users = indexed(all("user"), "id", ({ deleted }) => !deleted);
   const [authorityBoxes] = all("authority").map((authority) => withoutStaleBoxes(authority, users));
   const renamedGrants = grantsInEffect(all("renamed-grant"), ended, find);
-  const { exposed = [], safe = [] } = Object.groupBy(all("api-token"), (token) =>
-    isOfStolenNode(token, resolution) ? "exposed" : "safe",
-  );
-  const apiTokens = safe
-    .filter((token) => users.has(token.user))
+  const apiTokens = all("api-token")
+    .filter((token) => users.has(token.user) && !isOfStolenNode(token, resolution))
     .map((token) => ({ ...token, scope: scopeOf(token, ended, renamedGrants.get(token.id)) }))
     .map((token) => dated(token, find));
   const joinTokens = all("join-token").map((token) => dated(token, find));
@@ -196,7 +193,7 @@ export function viewOf(
     joinTokens: indexed(joinTokens, "id"),
     suspectJoinTokens,
     ...withLogouts(apiTokens, all("token-logout")),
-    tokensOfStolenNodes: new Set(exposed.map(({ id }) => id)),
+    tokensOfStolenNodes: idsOfStolenNodes(all("api-token"), resolution),
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     oidcProviders: indexed(all("oidc-provider"), "id"),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
@@ -310,6 +307,10 @@ function isOfStolenNode(token: StatementOf<"api-token">, resolution: Resolution)
   const revocation = resolution.revocations.get(token.node);
   if (revocation === undefined || revocation.statement.retired?.keptTokens.includes(token.id)) return false;
   return Date.parse(token.createdAt) <= revocation.issuedAtMs;
+}
+
+function idsOfStolenNodes(tokens: readonly StatementOf<"api-token">[], resolution: Resolution): Set<string> {
+  return new Set(tokens.filter((token) => isOfStolenNode(token, resolution)).map(({ id }) => id));
 }
 
 const ADMIN = "admin";

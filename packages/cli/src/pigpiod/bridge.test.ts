@@ -32,6 +32,57 @@ describe("closing a connection", () => {
     await eventually(() => expect(node.modeOf(17)).toMatchObject({ kind: "input", pull: "down" }));
   });
 
+  it("leaves an output of pigs on if the program has only declared and read it", async () => {
+    const { node, program, pigs } = await startTestBridge();
+    await pigs("WRITE", 17, 1);
+    const { send, end } = await program();
+    await send("MODES", 17, 1);
+    await send("READ", 17);
+    await end();
+    expect([await pigs("READ", 17), node.modeOf(17)]).toMatchObject([1, HIGH]);
+  });
+
+  it("leaves an output of pigs on if the program's own output had ended before", async () => {
+    const { program, pigs } = await startTestBridge();
+    const { send, end } = await program();
+    await send("WRITE", 17, 1);
+    await send("MODES", 17, 0);
+    await pigs("WRITE", 17, 1);
+    await end();
+    expect(await pigs("READ", 17)).toBe(1);
+  });
+
+  it("switches an output off, but leaves it an output for a program that has declared it", async () => {
+    const { node, program } = await startTestBridge();
+    const [driver, other] = [await program(), await program()];
+    await driver.send("WRITE", 17, 1);
+    await other.send("MODES", 17, 1);
+    await driver.end();
+    await eventually(() => expect(node.modeOf(17)).toMatchObject({ kind: "input", pull: "down" }));
+    await other.send("BS1", 1 << 17);
+    expect(node.modeOf(17)).toMatchObject(HIGH);
+  });
+
+  it("keeps the settings that others have given to a program's output", async () => {
+    const { program, pigs } = await startTestBridge();
+    await pigs("PRS", 17, 1_000);
+    const { send, end } = await program();
+    await send("WRITE", 17, 1);
+    await end();
+    expect([await pigs("READ", 17), await pigs("PRG", 17)]).toEqual([0, 1_000]);
+  });
+
+  it("leaves an output pulled down for the next reader, although the pin powers up high", async () => {
+    const { node, program, pigs } = await startTestBridge({ pins: [5] });
+    const { send, end } = await program();
+    await send("WRITE", 5, 1);
+    await end();
+    await eventually(() => expect(node.reserved).toEqual([]));
+    node.pulled.length = 0;
+    expect(await pigs("READ", 5)).toBe(0);
+    expect(node.pulled).not.toContain("GPIO5 up");
+  });
+
   it("treats a long-lived client as a program, even without a notification connection", async () => {
     const { node, clock, open, close } = await startTestBridge();
     const connection = await open();

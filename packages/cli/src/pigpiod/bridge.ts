@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { type Clock, errorMessage, repeat, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { Context } from "./commands/context.ts";
+import { bitsOf, type Context } from "./commands/context.ts";
 import { execute } from "./commands/execute.ts";
 import { Handshakes } from "./handshakes.ts";
 import { type Listener, listenOnLoopback } from "./listen.ts";
@@ -44,7 +44,8 @@ export class Bridge {
     const { node, clock } = components;
     const link = new Link(components);
     const ticks = new Ticks(clock);
-    const notifier = new Notifier({ ...components, ticks });
+    const pulledUp = options.pins.filter((gpio) => featuresOf(node.board, gpio).powerUpPull === "up");
+    const notifier = new Notifier({ ...components, ticks }, bitsOf(pulledUp));
     const readPin = batchedReads(node.channel);
     const inputs = new InputCache({ ...components, readPin });
     const parts = { ...components, link, ticks, notifier, readPin, inputs };
@@ -66,11 +67,10 @@ export class Bridge {
 
   /** @returns the port @throws MeshError if the node lacks one of the pins, or the port is taken */
   async start(): Promise<number> {
-    const { node, options, pins, clock, warn } = this.#context;
+    const { node, options, clock, warn } = this.#context;
     const missing = options.pins.find((gpio) => !node.board.header.some((pin) => pin.gpio === gpio));
     if (missing !== undefined)
       throw new MeshError("NOT_FOUND", `${node.board.nodeName} has no GPIO${missing}`);
-    for (const pin of pins.values()) pin.assumePowerUpLevel();
     this.#listener = await listenOnLoopback(options.port, (socket) => {
       if (this.#sessions.size < MAX_CONNECTIONS) return this.#accept(socket);
       warn(`Refused a connection: ${MAX_CONNECTIONS} are open`);

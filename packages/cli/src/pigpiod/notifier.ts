@@ -3,6 +3,7 @@ import { encodeReport } from "@pi-controller/hardware/pigpio-wire";
 import type { Level } from "@pi-controller/hardware/schemas";
 import { type Clock, SingleTimer } from "@pi-controller/runtime";
 import { Handles } from "./handles.ts";
+import { LAST_USER_GPIO } from "./options.ts";
 import type { Ticks } from "./ticks.ts";
 
 interface Components {
@@ -35,10 +36,12 @@ export class Notifier {
   readonly #subscribers = new Handles<Subscriber>();
   readonly #watchdogs = new Map<number, { readonly timer: SingleTimer; readonly timeoutMs: number }>();
   readonly #keepAlive: SingleTimer;
-  #levels = 0;
+  #levels: number;
 
-  constructor(components: Components) {
+  /** @param idleLevels stand in for the pins that have not been read yet, as bits. They never cause a report */
+  constructor(components: Components, idleLevels = 0) {
     this.#components = components;
+    this.#levels = idleLevels;
     this.#keepAlive = new SingleTimer(components.clock, () => this.#sendKeepAlives());
   }
 
@@ -74,6 +77,7 @@ export class Notifier {
     subscriber.mask = mask;
     try {
       await setUp();
+      this.#warnOfUnknown((subscriber.levels ^ this.#levels) & subscriber.starting);
     } finally {
       subscriber.starting = 0;
     }
@@ -106,6 +110,21 @@ export class Notifier {
       this.#report(subscriber, subscriber.mask & ~subscriber.starting & (1 << gpio));
   }
 
+  /**
+   * Tells the levels of these pins to those who have them wrong. Clients run no callback for a pin that they do not watch.
+   *
+   * @returns whether anybody was told
+   */
+  announce(pins: number): boolean {
+    let wasTold = false;
+    for (const subscriber of this.#subscribers.all()) {
+      const wrong = (subscriber.levels ^ this.#levels) & pins & ~subscriber.mask;
+      this.#report(subscriber, wrong);
+      wasTold ||= wrong !== 0;
+    }
+    return wasTold;
+  }
+
   /** Reports whenever the pin has not changed for `timeoutMs`; 0 ends that. */
   setWatchdog(gpio: number, timeoutMs: number): void {
     this.#watchdogs.get(gpio)?.timer.cancel();
@@ -136,17 +155,22 @@ export class Notifier {
     return true;
   }
 
-  /** @param bit the pin that has changed; 0 if the subscriber must not be notified */
-  #report(subscriber: Subscriber, bit: number, tick?: number): void {
-    if (bit === 0) return;
-    const flip = () => {
-      // Other watched pins stay as the client knows them, or it would see edges there too.
-      subscriber.levels = ((subscriber.levels ^ bit) & subscriber.mask) | (this.#levels & ~subscriber.mask);
-      this.#send(subscriber, FLAGS.level, tick);
-    };
-    // A client that has set a pull since its bank read would miss this edge, unless it first learns the level before it.
-    if (((subscriber.levels ^ this.#levels) & bit) === 0) flip();
-    flip();
+  /** @param pins those to report, as bits; 0 if the subscriber must not be notified */
+  #report(subscriber: Subscriber, pins: number, tick?: number): void {
+    if (pins === 0) return;
+    // Other watched pins stay as the client knows them, or it would see edges there too.
+    const unchanged = subscriber.mask & ~pins;
+    subscriber.levels = (subscriber.levels & unchanged) | (this.#levels & ~unchanged);
+    this.#send(subscriber, FLAGS.level, tick);
+  }
+
+  #warnOfUnknown(pins: number): void {
+    for (let gpio = 0; gpio <= LAST_USER_GPIO; gpio++) {
+      if ((pins & (1 << gpio)) === 0) continue;
+      this.#components.warn(
+        `A program may miss the first edge of GPIO${gpio}: it was not told the level in time`,
+      );
+    }
   }
 
   #sendKeepAlives(): void {

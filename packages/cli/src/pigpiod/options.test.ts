@@ -7,6 +7,7 @@ it("parses pins, ranges and devices", () => {
     devices: ["i2c-1", "i2c-3:0x4a", "spi-0.0"],
     port: 8888,
     keep: false,
+    reportLeadMs: 50,
   });
 });
 

@@ -4,6 +4,8 @@ import { i2cDeviceTextSchema, spiDeviceTextSchema } from "@pi-controller/hardwar
 /** pigpio's PWM, notifications and filters reach only the first bank of GPIOs, which includes the whole header. */
 export const LAST_USER_GPIO = 31;
 const PIGPIOD_PORT = 8888;
+/** Libraries read reports in a thread of their own, which a busy machine may run late. */
+const REPORT_LEAD_MS = 50;
 
 export interface BridgeOptions {
   /** The BCM numbers of the pins that programs may use. */
@@ -13,6 +15,8 @@ export interface BridgeOptions {
   readonly port: number;
   /** Whether pins and handles outlast the programs that used them. */
   readonly keep: boolean;
+  /** How long an answer waits for the program to read a report that was sent before it. */
+  readonly reportLeadMs: number;
 }
 
 export interface BridgeFlags {
@@ -32,6 +36,7 @@ export function readOptions({ pins, devices, port, keep = false }: BridgeFlags):
     devices: itemsOf(devices).map(readDevice),
     port: port === undefined ? PIGPIOD_PORT : readPort(port),
     keep,
+    reportLeadMs: REPORT_LEAD_MS,
   };
 }
 

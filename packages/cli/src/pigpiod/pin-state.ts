@@ -20,7 +20,7 @@ export interface PinState {
   readonly frequencyHz: number;
   /** It stays undriven until a program writes to it, although it still counts as an output. */
   readonly isHalted: boolean;
-  /** Its pull while it is halted: toward off if it has been driven, and otherwise the one that it had at power-up. */
+  /** Its pull while it is halted: toward off if it has been driven, and otherwise the one that it had as an input. */
   readonly haltedPull: Pull;
 }
 

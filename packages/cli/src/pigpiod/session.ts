@@ -47,6 +47,11 @@ export class Session {
     return this.#commands;
   }
 
+  /** The commands that the client has sent without waiting for the current one. */
+  get queued(): readonly Request[] {
+    return this.#queue;
+  }
+
   /**
    * Serves the connection until the client stops sending and its last command has ended.
    *

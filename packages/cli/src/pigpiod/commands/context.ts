@@ -65,7 +65,11 @@ export function pinsIn(
   { pins }: Context,
 ): { readonly pins: readonly RemotePin[]; readonly mask: number } {
   const found = [...pins.values()].filter(({ gpio }) => (mask & (1 << gpio)) !== 0);
-  return { pins: found, mask: found.reduce((bits, { gpio }) => bits | (1 << gpio), 0) >>> 0 };
+  return { pins: found, mask: bitsOf(found.map(({ gpio }) => gpio)) };
+}
+
+export function bitsOf(gpios: readonly number[]): number {
+  return gpios.reduce((bits, gpio) => bits | (1 << gpio), 0) >>> 0;
 }
 
 /** The error of a command that has left out some of its pins. */

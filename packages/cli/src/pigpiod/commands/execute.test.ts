@@ -49,10 +49,32 @@ describe("pin commands", () => {
     await eventually(() => expect(node.driven).toEqual(["GPIO4 low"]));
   });
 
-  it("send a trigger pulse", async () => {
+  it("send a trigger pulse on an output, but not on an input", async () => {
     const { node, pigs } = await startTestBridge();
-    expect(await pigs("TRIG", 17, 10, 1)).toBe(0);
-    expect(node.driven).toEqual(["GPIO17 high", "GPIO17 low"]);
+    await pigs("WRITE", 17, 0);
+    expect([await pigs("TRIG", 17, 10, 1), await pigs("TRIG", 4, 10, 1)]).toEqual([0, 0]);
+    expect(node.driven).toEqual(["GPIO17 low", "GPIO17 high", "GPIO17 low"]);
+  });
+
+  it("keep an input's pull while it waits for its first level as an output", async () => {
+    const { node, program } = await startTestBridge();
+    const { send } = await program();
+    await send("PUD", 17, 2);
+    await send("MODES", 17, 1);
+    expect(node.modeOf(17)).toMatchObject({ kind: "input", pull: "up" });
+  });
+
+  it.for([
+    ["PWM", 128],
+    ["SERVO", 1_500],
+  ] as const)("do not bring back the level from before %s", async ([name, value]) => {
+    const { program } = await startTestBridge();
+    const { send } = await program();
+    await send("WRITE", 17, 1);
+    await send(name, 17, value);
+    await send("MODES", 17, 0);
+    await send("MODES", 17, 1);
+    expect(await send("READ", 17)).toBe(0);
   });
 
   it("write banks without changing modes, and only to the allowed pins", async () => {
@@ -175,6 +197,60 @@ describe("notifications", () => {
     await eventually(() => expect(reports).toMatchObject([{ sequence: 0, levels: 1 << 4 }]));
   });
 
+  it.for([
+    { gpio: 17, before: "high", after: "low", first: "READ" },
+    { gpio: 17, before: "high", after: "low", first: "MODES" },
+    { gpio: 17, before: "high", after: "low", first: "FG" },
+    { gpio: 5, before: "low", after: "high", first: "READ" },
+  ] as const)(
+    "run one callback for the first edge of a pin that is $before, after $first",
+    async ({ gpio, before, after, first }) => {
+      const { node, program } = await startTestBridge({ pins: [gpio] });
+      node.edge(gpio, before, 1);
+      const { send, watch, flush, callbacks } = await program();
+      await send(first, gpio, 0);
+      await flush();
+      await watch(1 << gpio);
+      node.edge(gpio, after, 2);
+      await flush();
+      expect(callbacks).toEqual([{ gpio, level: after === "high" ? 1 : 0 }]);
+    },
+  );
+
+  it("invent no edge for a program that watches a pin before its level is known, but warn", async () => {
+    const { node, program, warnings } = await startTestBridge();
+    node.edge(17, "high", 1);
+    const { watch, flush, callbacks } = await program();
+    await watch(BIT);
+    node.edge(17, "low", 2);
+    node.edge(17, "high", 3);
+    await flush();
+    expect(callbacks).toEqual([{ gpio: 17, level: 1 }]);
+    expect(warnings).toEqual([expect.stringContaining("may miss the first edge of GPIO17")]);
+  });
+
+  it("start from the current level of a reserved pin", async () => {
+    const { node, program, pigs } = await startTestBridge();
+    await pigs("READ", 17);
+    node.edge(17, "high", 1);
+    const { watch, flush, callbacks } = await program();
+    await watch(BIT);
+    node.edge(17, "low", 2);
+    await flush();
+    expect(callbacks).toEqual([{ gpio: 17, level: 0 }]);
+  });
+
+  it("give a program time to read a new level before its command is answered", async () => {
+    const { clock, program } = await startTestBridge({ reportLeadMs: 50 });
+    const { send, reports } = await program();
+    const answer = send("PUD", 17, 2);
+    await eventually(() => expect(reports).toMatchObject([{ levels: BIT }]));
+    await new Promise(setImmediate);
+    expect(await Promise.race([answer, Promise.resolve("pending")])).toBe("pending");
+    await clock.advance(50);
+    expect(await answer).toBe(0);
+  });
+
   it("report a pull that changes the level of a watched pin", async () => {
     const { program } = await startTestBridge();
     const { send, handle, reports } = await program();
@@ -227,6 +303,14 @@ describe("bus commands", () => {
       { op: "write-register", register: 6, bytes: [0xef, 0xbe] },
       { op: "write", bytes: [7, 2, 8, 9] },
     ]);
+  });
+
+  it("open an I2C address that cannot be reserved, and fail only its transfers", async () => {
+    const { node, pigs } = await startTestBridge();
+    node.taken.add("i2c-1:0x48");
+    expect(await pigs("I2CO", 1, 0x48, 0)).toBe(0);
+    expect(await pigs("I2CRS", 0)).toBe(errorCode.I2C_READ_FAILED);
+    expect(await pigs("I2CC", 0)).toBe(0);
   });
 
   it("never repeat a transaction that failed", async () => {

@@ -5,7 +5,7 @@ import type { Session } from "../session.ts";
 import type { Context, Handler, Handlers } from "./context.ts";
 import { i2cCommands } from "./i2c.ts";
 import { levelCommands, startPreparedOutputs } from "./levels.ts";
-import { notificationCommands } from "./notifications.ts";
+import { announceInputs, notificationCommands } from "./notifications.ts";
 import { pwmCommands } from "./pwm.ts";
 import { spiCommands } from "./spi.ts";
 
@@ -28,7 +28,10 @@ export async function execute(request: Request, session: Session, context: Conte
   const handler = hardwareHandlers.get(request.command) ?? otherHandlers.get(request.command) ?? unsupported;
   try {
     await startPreparedOutputs(request, session, context);
-    return (await handler(request, session, context)) ?? 0;
+    const unused = [...context.pins.values()].filter((pin) => !pin.isUsedBy(session));
+    const result = (await handler(request, session, context)) ?? 0;
+    await announceInputs({ request, unused }, session, context);
+    return result;
   } catch (cause) {
     const { code, errorName, message } = toCommandError(cause);
     session.wasInterrupted ||= cause === session.signal.reason;

@@ -8,7 +8,7 @@ const MAX_BLOCK_BYTES = 32;
 
 /** I2C and SMBus. Words are little-endian. */
 export const i2cCommands: Handlers = {
-  async I2CO(request, session, { i2c, options: { devices } }) {
+  I2CO(request, session, { i2c, options: { devices } }) {
     const bus = `i2c-${request.p1}`;
     const device = `${bus}:${hexByte(inRange(request.p2, [0, 0x7f], "BAD_I2C_ADDR", "address"))}`;
     if (thirdParameter(request) !== 0) throw new CommandError("BAD_FLAGS", "The flags must be 0");
@@ -16,9 +16,8 @@ export const i2cCommands: Handlers = {
       const isBusKnown = devices.some((each) => each.startsWith(`${bus}:`));
       throw new CommandError(isBusKnown ? "BAD_I2C_ADDR" : "BAD_I2C_BUS", `${device} is not in --devices`);
     }
-    return i2c.open(session, device, null).catch((error: unknown) => {
-      throw toCommandError(error, "I2C_OPEN_FAILED");
-    });
+    // Scans open every address, and expect only the transfers to fail.
+    return i2c.add(session, device, null);
   },
   I2CC: ({ p1: handle }, _session, { i2c }) => i2c.close(handle),
 

@@ -30,7 +30,7 @@ export const levelCommands: Handlers = {
     const pin = pinOf(request, context);
     const { kind } = pin.state.signal;
     if (request.p2 === MODE.input) {
-      await pin.configure(session, (state) => ({ ...state, signal: { kind: "input" }, isHalted: false }));
+      await pin.makeInput(session);
     } else if (request.p2 !== MODE.output) {
       throw new CommandError(
         "BAD_MODE",
@@ -41,7 +41,7 @@ export const levelCommands: Handlers = {
     } else if (kind === "hardware-pwm") {
       await pin.drive(session, (state) => ({ ...state, signal: { kind: "output" } }));
     } else {
-      await pin.adopt(session);
+      await pin.declareOutput(session);
     }
   },
 
@@ -62,19 +62,27 @@ export const levelCommands: Handlers = {
   READ: async (request, session, context) =>
     (await pinOf(request, context).read(session)) === "high" ? 1 : 0,
 
-  WRITE: (request, session, context) => write(pinOf(request, context), levelOf(request.p2), session),
+  WRITE(request, session, context) {
+    const pin = pinOf(request, context);
+    const level = levelOf(request.p2);
+    return pin.drive(session, (state) => ({ ...state, signal: { kind: "output" }, level }));
+  },
 
   /** The pulse lasts a round trip to the node. That suits ultrasonic sensors, which only need a minimum length. */
   async TRIG(request, session, context) {
     const pin = userPinOf(request, context);
     const level = levelOf(thirdParameter(request));
     inRange(request.p2, [1, MAX_PULSE_US], "BAD_PULSELEN", "pulse length");
-    await write(pin, level, session);
-    await write(pin, level === "high" ? "low" : "high", session);
+    await latch(pin, level, session);
+    await latch(pin, level === "high" ? "low" : "high", session);
   },
 
-  BR1: async (_request, session, context) =>
-    (await context.handshakes.onBankRead(session)) ? context.notifier.levels : readBank(session, context),
+  async BR1(_request, session, context) {
+    if (!(await context.handshakes.onBankRead(session))) return readBank(session, context);
+    // Free pins are left out: reserving one sets its pull, which could switch a relay that no program has asked for.
+    await forAll([...context.pins.values()], (pin) => pin.refresh());
+    return context.notifier.levels;
+  },
   BS1: writeBank("high"),
   BC1: writeBank("low"),
   BR2: () => 0,
@@ -103,8 +111,11 @@ function levelOf(value: number): Level {
   return inRange(value, [0, 1], "BAD_LEVEL", "level") === 1 ? "high" : "low";
 }
 
-function write(pin: RemotePin, level: Level, session: Session): Promise<void> {
-  return pin.drive(session, (state) => ({ ...state, signal: { kind: "output" }, level }));
+/** As on a Pi, this changes no mode: an input takes the level when it becomes an output, and a signal goes on. */
+async function latch(pin: RemotePin, level: Level, session: Session): Promise<void> {
+  const { kind } = pin.state.signal;
+  if (kind === "output") await pin.drive(session, (state) => ({ ...state, level }));
+  else if (kind === "input") await pin.configure(session, (state) => ({ ...state, level }));
 }
 
 /** The protocol has no way to fail here, so a pin that cannot be read is low. */
@@ -120,15 +131,10 @@ async function readBank(session: Session, { pins, warn }: Context): Promise<numb
   return levels;
 }
 
-/** As on a Pi, this changes no mode: a pin that is not an output takes the level when it becomes one. */
 function writeBank(level: Level): Handler {
   return async ({ p1 }, session, context) => {
     const { pins, mask } = pinsIn(p1, context);
-    await forAll(pins, (pin) =>
-      pin.state.signal.kind === "output"
-        ? pin.drive(session, (state) => ({ ...state, level }))
-        : pin.configure(session, (state) => ({ ...state, level })),
-    );
+    await forAll(pins, (pin) => latch(pin, level, session));
     if (mask !== p1) throw somePermitted();
   };
 }

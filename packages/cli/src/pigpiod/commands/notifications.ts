@@ -1,5 +1,10 @@
+import { command } from "@pi-controller/hardware/pigpio-wire";
+import { sleep } from "@pi-controller/runtime";
 import { inRange } from "../command-error.ts";
-import { forAll, type Handlers, pinsIn, somePermitted, userPinOf } from "./context.ts";
+import type { Request } from "../frames.ts";
+import type { RemotePin } from "../remote/remote-pin.ts";
+import type { Session } from "../session.ts";
+import { bitsOf, type Context, forAll, type Handlers, pinsIn, somePermitted, userPinOf } from "./context.ts";
 
 /** pigpio's limits. */
 const MAX_GLITCH_FILTER_US = 300_000;
@@ -7,10 +12,12 @@ const MAX_WATCHDOG_MS = 60_000;
 
 /** Edge notifications, with their filters and watchdogs. */
 export const notificationCommands: Handlers = {
-  NOIB(_request, session, { handshakes, notifier, sessions }) {
+  async NOIB(_request, session, { handshakes, notifier, pins, sessions }) {
     handshakes.onNotifications(session);
     // The protocol does not say which connection is the library's other one, but that has used no pin yet.
     for (const other of sessions) other.isLibrary ||= other === session || !other.hasUsedHardware;
+    // The subscriber must start from the same levels as the library's bank read, which may come before or after this.
+    await forAll([...pins.values()], (pin) => pin.refresh());
     return notifier.open(session.socket);
   },
 
@@ -43,3 +50,28 @@ export const notificationCommands: Handlers = {
     context.notifier.setWatchdog(pin.gpio, timeoutMs);
   },
 };
+
+/**
+ * Tells libraries the levels of the inputs that a command has set up or used for the first time. They find edges by comparing
+ * each report with the one before, and would take this report for an edge once they have a callback for the pin.
+ *
+ * @param unused the pins that the session had not used before the request
+ */
+export async function announceInputs(
+  { request, unused }: { readonly request: Request; readonly unused: readonly RemotePin[] },
+  session: Session,
+  { clock, notifier, options, pins }: Context,
+): Promise<void> {
+  if (!session.isLibrary) return;
+  const isSetUp = request.command === command.MODES || request.command === command.PUD;
+  const inputs = [...pins.values()]
+    .filter((pin) => (isSetUp && pin.gpio === request.p1) || (unused.includes(pin) && pin.isUsedBy(session)))
+    .filter((pin) => pin.state.signal.kind === "input");
+  if (inputs.length === 0) return;
+  await forAll(inputs, (pin) => pin.refresh());
+  // Node-RED does not wait for answers, so it already has its callback when its `NB` is still queued.
+  const watches = session.queued.filter((each) => each.command === command.NB);
+  const withCallback = watches.reduce((bits, { p2 }) => bits | p2, 0);
+  const wasTold = notifier.announce(bitsOf(inputs.map(({ gpio }) => gpio)) & ~withCallback);
+  if (wasTold && options.reportLeadMs > 0) await sleep(clock, options.reportLeadMs);
+}

@@ -14,7 +14,7 @@ export const pwmCommands: Handlers = {
   PWM(request, session, context) {
     const pin = userPinOf(request, context);
     const duty = inRange(request.p2, [0, pin.state.range], "BAD_DUTYCYCLE", "duty cycle");
-    return pin.drive(session, (state) => ({ ...state, signal: { kind: "pwm", duty } }));
+    return pin.drive(session, (state) => ({ ...state, signal: { kind: "pwm", duty }, level: "low" }));
   },
 
   GDC(request, _session, context) {
@@ -58,7 +58,11 @@ export const pwmCommands: Handlers = {
     const pin = userPinOf(request, context);
     const pulseWidthUs =
       request.p2 === 0 ? 0 : inRange(request.p2, PULSE_WIDTHS_US, "BAD_PULSEWIDTH", "pulse width");
-    return pin.drive(session, (state) => ({ ...state, signal: { kind: "servo", pulseWidthUs } }));
+    return pin.drive(session, (state) => ({
+      ...state,
+      signal: { kind: "servo", pulseWidthUs },
+      level: "low",
+    }));
   },
 
   GPW(request, _session, context) {

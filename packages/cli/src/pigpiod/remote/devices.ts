@@ -36,14 +36,20 @@ export class Devices<Settings> {
     return this.#handles.all().length > 0;
   }
 
-  /** Reserves a device. @returns its handle @throws CommandError NO_HANDLE; MeshError */
-  async open(user: User, resource: string, settings: Settings): Promise<number> {
-    const lease = this.#leases.get(resource) ?? new Lease(this.#components, resource, { kind: this.#kind });
+  /** Opens a device, which its first transaction reserves. @returns its handle @throws CommandError NO_HANDLE */
+  add(user: User, resource: string, settings: Settings): number {
+    const lease =
+      this.#leases.get(resource) ?? new Lease(this.#components, resource, () => ({ kind: this.#kind }));
     this.#leases.set(resource, lease);
-    const entry = { lease, user, settings };
-    const handle = this.#handles.add(entry);
+    return this.#handles.add({ lease, user, settings });
+  }
+
+  /** Opens and reserves a device. @returns its handle @throws CommandError NO_HANDLE; MeshError */
+  async open(user: User, resource: string, settings: Settings): Promise<number> {
+    const handle = this.add(user, resource, settings);
+    const entry = this.#handles.get(handle);
     try {
-      await this.#components.link.persist(() => lease.use(async () => {}), user.signal);
+      await this.#reserve(user, entry);
       return handle;
     } catch (error) {
       await this.#remove((each) => each === entry);
@@ -63,9 +69,8 @@ export class Devices<Settings> {
   ): Promise<T> {
     const entry = this.#handles.get(handle);
     const attempt = async () => {
-      await this.#components.link.whenUp(user.signal);
-      if (this.#handles.get(handle) !== entry)
-        throw new CommandError("BAD_HANDLE", `Handle ${handle} was closed`);
+      await this.#reserve(user, entry);
+      this.#requireOpen(entry);
       return this.#components.inputs.changing(() => entry.lease.use((grant) => run(grant, entry.settings)));
     };
     return attempt().catch((error: unknown) => {
@@ -88,6 +93,18 @@ export class Devices<Settings> {
   /** Closes the handles of a user, or all. Never rejects. */
   closeAll(user?: User): Promise<void> {
     return this.#remove((each) => user === undefined || each.user === user);
+  }
+
+  #reserve(user: User, entry: Handle<Settings>): Promise<void> {
+    return this.#components.link.persist(() => {
+      this.#requireOpen(entry);
+      return entry.lease.use(async () => {});
+    }, user.signal);
+  }
+
+  /** A handle may be closed while its command waits, and nothing would release a reservation that was made afterwards. */
+  #requireOpen(entry: Handle<Settings>): void {
+    if (!this.#handles.all().includes(entry)) throw new CommandError("BAD_HANDLE", "The handle was closed");
   }
 
   async #remove(matches: (entry: Handle<Settings>) => boolean): Promise<void> {

@@ -16,14 +16,14 @@ export function isLeaseGone(error: unknown): boolean {
 export class Lease {
   readonly resource: string;
   readonly #components: Components;
-  readonly #mode: GpioMode;
+  readonly #mode: () => GpioMode;
   readonly #queue = new SerialQueue();
   /** The latest reservation, until it has been released. */
   #held: Held | undefined;
   #wasRevoked = false;
 
-  /** @param mode the mode that each reservation starts in */
-  constructor(components: Components, resource: string, mode: GpioMode) {
+  /** @param mode gives the mode that each reservation starts in */
+  constructor(components: Components, resource: string, mode: () => GpioMode) {
     this.#components = components;
     this.resource = resource;
     this.#mode = mode;
@@ -68,7 +68,7 @@ export class Lease {
     if (this.#held?.isHeld === true) return this.#held;
     // A lease ends here a little earlier than at the node, where the old one would be in the way.
     await this.#release();
-    this.#held = await this.#components.node.hold(this.resource, this.#mode, (reason) => {
+    this.#held = await this.#components.node.hold(this.resource, this.#mode(), (reason) => {
       this.#wasRevoked = reason.code !== "DEADLINE_EXCEEDED";
       this.#components.warn(`Lost the reservation of ${this.resource}: ${reason.message}`);
     });

@@ -73,7 +73,7 @@ export class Link {
   }
 
   /** Waits while the node is known to be unreachable. @throws MeshError after two minutes; the signal's reason */
-  async whenUp(signal: AbortSignal): Promise<void> {
+  async #whenUp(signal: AbortSignal): Promise<void> {
     const { clock, node } = this.#components;
     const deadlineMs = clock.monotonic() + MAX_WAIT_MS;
     while (!this.#isUp) {
@@ -83,11 +83,11 @@ export class Link {
     }
   }
 
-  /** Runs an action that is safe to repeat, and repeats it after an outage. @throws as the action and `whenUp` */
+  /** Runs an action that is safe to repeat, and repeats it after an outage. @throws as the action and `#whenUp` */
   async persist<T>(action: () => Promise<T>, signal: AbortSignal): Promise<T> {
     let failures = 0;
     for (;;) {
-      await this.whenUp(signal);
+      await this.#whenUp(signal);
       try {
         return await action();
       } catch (error) {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { GpioChange, GpioMode, Level } from "@pi-controller/hardware/schemas";
+import type { GpioChange, GpioMode, Level, Pull } from "@pi-controller/hardware/schemas";
 import { type Clock, errorMessage, SerialQueue, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { Notifier } from "../notifier.ts";
@@ -53,8 +53,12 @@ export class RemotePin {
   readonly #lease: Lease;
   readonly #queue = new SerialQueue();
   readonly #users = new Set<User>();
-  /** The users that have driven it. */
+  /** The users that have driven it since it last was an input. */
   readonly #drivers = new Set<User>();
+  /** The users that have asked for an output when it already was one. */
+  readonly #declarers = new Set<User>();
+  /** The pull that the node gives it when it is released: down once it has been driven. */
+  #idlePull: Pull;
   /** A user has ended and left it reserved. */
   #isKept = false;
   /** It has been set up, and not released since, so it is restored after an outage. */
@@ -74,8 +78,9 @@ export class RemotePin {
     this.features = features;
     this.#components = components;
     this.#state = initialState(features);
+    this.#idlePull = features.powerUpPull;
     // Reserved in its safe state, so that a new reservation after an outage drives nothing by itself.
-    this.#lease = new Lease(components, `GPIO${gpio}`, modeOf(this.#state, features, false));
+    this.#lease = new Lease(components, `GPIO${gpio}`, () => modeOf(this.#idleState, features, false));
   }
 
   get state(): PinState {
@@ -86,9 +91,8 @@ export class RemotePin {
     return this.#isKept || this.#users.size > 0;
   }
 
-  /** Guesses the level of an unreserved pin, which a library's first bank read still asks for. */
-  assumePowerUpLevel(): void {
-    this.#noteLevel(this.features.powerUpPull === "up" ? "high" : "low");
+  isUsedBy(user: User): boolean {
+    return this.#users.has(user);
   }
 
   /** Changes settings. A halted output stays halted. @throws MeshError, and then changes nothing */
@@ -98,10 +102,21 @@ export class RemotePin {
 
   /** Sets what an output does. @throws as `configure` */
   drive(user: User, update: Update): Promise<void> {
-    // Noted first, because a write may take effect even if it fails.
-    this.#drivers.add(user);
     this.#stopWaiting();
-    return this.#run(user, () => this.#apply((state) => ({ ...update(state), isHalted: false }), true));
+    return this.#run(user, () => {
+      // Noted first, because a write may take effect even if it fails.
+      this.#drivers.add(user);
+      return this.#apply((state) => ({ ...update(state), isHalted: false }), true);
+    });
+  }
+
+  /** @throws as `configure` */
+  makeInput(user: User): Promise<void> {
+    return this.#run(user, async () => {
+      await this.#apply((state) => ({ ...state, signal: { kind: "input" }, isHalted: false }));
+      this.#drivers.clear();
+      this.#declarers.clear();
+    });
   }
 
   /**
@@ -111,8 +126,15 @@ export class RemotePin {
    * @throws as `configure`
    */
   async prepareOutput(user: User): Promise<void> {
-    this.#drivers.add(user);
-    await this.configure(user, (state) => ({ ...state, signal: { kind: "output" }, isHalted: true }));
+    await this.#run(user, () => {
+      this.#drivers.add(user);
+      return this.#apply((state) => ({
+        ...state,
+        signal: { kind: "output" },
+        isHalted: true,
+        haltedPull: state.pull,
+      }));
+    });
     this.#stopWaiting();
     const timer = this.#components.clock.setTimer(() => void this.startOutput(), FIRST_LEVEL_WAIT_MS);
     this.#newOutput = { user, timer };
@@ -131,9 +153,9 @@ export class RemotePin {
     });
   }
 
-  /** Makes a user one of the drivers of an output, without changing it. @throws as `configure` */
-  adopt(user: User): Promise<void> {
-    this.#drivers.add(user);
+  /** Notes that a user counts on an existing output. That does not make it a driver. @throws as `configure` */
+  declareOutput(user: User): Promise<void> {
+    this.#declarers.add(user);
     return this.configure(user);
   }
 
@@ -152,9 +174,17 @@ export class RemotePin {
     return read;
   }
 
+  /** Brings its known level up to date if it is reserved, and changes nothing. Never rejects. */
+  async refresh(): Promise<void> {
+    if (this.#current === undefined) return;
+    // After a failure, the last known level stands. The pin's next command reports the error.
+    const observed = await this.#lease.use(this.#components.readPin).catch(() => undefined);
+    this.#noteLevel(observed?.level ?? null);
+  }
+
   /** Takes a change from the node's stream. Those of other reservations are ignored. */
   onChange({ cause, level, reservation }: GpioChange, tick: number): void {
-    if (level === null || reservation !== this.#lease.id || !this.#isWatched) return;
+    if (level === null || reservation !== this.#lease.id) return;
     // Reports from an input's earlier modes may arrive after its watch has begun.
     if (cause !== "edge" && this.#state.signal.kind === "input") return;
     this.#edges++;
@@ -178,7 +208,8 @@ export class RemotePin {
    */
   async leave(user: User, keep: boolean): Promise<void> {
     if (!this.#users.delete(user)) return;
-    const wasLastDriver = this.#drivers.delete(user) && this.#drivers.size === 0;
+    this.#declarers.delete(user);
+    const wasDriver = this.#drivers.delete(user);
     if (keep && this.#isSetUp) {
       this.#isKept = true;
       if (this.isPreparedBy(user)) await this.startOutput();
@@ -187,15 +218,12 @@ export class RemotePin {
     if (this.isPreparedBy(user)) this.#stopWaiting();
     const isUnused = !this.isInUse;
     await this.#inBackground(async () => {
-      const isOutput = this.#state.signal.kind !== "input";
-      // An output ends pulled low, as the node leaves it after a release.
-      const initial = initialState(this.features);
-      if (isUnused) this.#state = initial;
-      else if (wasLastDriver && isOutput) this.#state = { ...initial, pull: "down" };
-      // An input's level is remembered instead: the next program will probably set the same pull.
-      if (isUnused && isOutput) this.#noteLevel("low");
-      if (isUnused) await this.#release();
-      else if (this.#isMaintained) await this.#apply();
+      if (isUnused) {
+        this.#state = this.#idleState;
+        return this.#release();
+      }
+      if (wasDriver && this.#drivers.size === 0) this.#state = this.#safeState;
+      if (this.#isMaintained) await this.#apply();
     });
   }
 
@@ -203,6 +231,19 @@ export class RemotePin {
   close(): Promise<void> {
     this.#isKept = false;
     return this.#queue.run(() => this.#release());
+  }
+
+  /** Its state while nobody uses it. A program that only reads it then changes nothing. */
+  get #idleState(): PinState {
+    return { ...initialState(this.features), pull: this.#idlePull };
+  }
+
+  /** Its state when its drivers have left, and others still use it. It remains an output for those who have asked for one. */
+  get #safeState(): PinState {
+    const state = this.#state;
+    if (state.signal.kind === "input") return state;
+    if (this.#declarers.size > 0) return halted(state);
+    return { ...state, signal: { kind: "input" }, level: "low", pull: "down", isHalted: false };
   }
 
   /** A pin that somebody has taken away is not reserved again until a program uses it. */
@@ -267,6 +308,7 @@ export class RemotePin {
       this.#lastStopAt = lastStopAt;
       this.#isRestored = !isWrite && (current === undefined || this.#isRestored);
     }
+    if (isDriven(next)) this.#idlePull = "down";
     this.#state = next;
     this.#isSetUp = true;
   }

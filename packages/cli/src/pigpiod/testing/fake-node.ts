@@ -1,5 +1,5 @@
 import type { GpioStreamHandlers } from "@pi-controller/client";
-import type { GpioMode, HeaderPin, Level, Observed } from "@pi-controller/hardware/schemas";
+import type { GpioChange, GpioMode, HeaderPin, Level, Observed } from "@pi-controller/hardware/schemas";
 import { MeshError } from "@pi-controller/schema";
 import type { Grant, RemoteNode } from "../remote/remote-node.ts";
 
@@ -12,14 +12,14 @@ interface Reservation {
 }
 
 const SAFE: GpioMode = { kind: "input", pull: "down", activeLow: false, edges: "none", debounceMs: 0 };
-const GPIOS = [4, 17, 18, 19, 22];
+const GPIOS = [4, 5, 17, 18, 19, 22];
 const headerPin = (gpio: number): HeaderPin => ({
   position: gpio,
   kind: "gpio",
   gpio,
   functions: [],
   reservedFor: null,
-  powerUpPull: "down",
+  powerUpPull: gpio === 5 ? "up" : "down",
   bus: null,
   reservation: null,
 });
@@ -58,6 +58,8 @@ export class FakeNode implements RemoteNode {
   readonly jumpers = new Map<string, string>();
   /** The levels that outputs were driven to, in order, such as `GPIO17 high`. */
   readonly driven: string[] = [];
+  /** The pulls that inputs were given, in order, such as `GPIO17 up`. */
+  readonly pulled: string[] = [];
   stream: GpioStreamHandlers | undefined;
   readonly #reservations = new Map<string, Reservation>();
   readonly #wires = new Map<string, Level>();
@@ -119,6 +121,7 @@ export class FakeNode implements RemoteNode {
     if (this.taken.has(resource) || this.reserved.includes(resource)) {
       throw new MeshError("ALREADY_EXISTS", `${resource} is reserved by mona`);
     }
+    if (mode.kind === "input") this.pulled.push(`${resource} ${mode.pull}`);
     const id = `reservation-${++this.#granted}`;
     const held = {
       view: { id, token: "1.1" },
@@ -156,16 +159,7 @@ export class FakeNode implements RemoteNode {
     this.#wires.set(`GPIO${gpio}`, level);
     const pin = this.#at(gpio);
     if (this.isDown || pin?.mode.kind !== "input" || pin.mode.edges === "none") return;
-    const about = {
-      node: "kitchen",
-      reservation: pin.id,
-      namespace: "default",
-      name: null,
-      gpio,
-      timestamp: "",
-    };
-    const change = { cause: "edge", level, dutyCycle: null, kernelTimestampNs: `${atUs}000` } as const;
-    this.stream?.onChanges([{ type: "gpio.state.changed", ...about, ...change }], 0);
+    this.#publish(pin, { cause: "edge", level, kernelTimestampNs: `${atUs}000` });
   }
 
   /** Closes the connection to the node that the bridge talks to. */
@@ -195,6 +189,12 @@ export class FakeNode implements RemoteNode {
     for (const { lose } of this.#reservations.values()) lose(new MeshError(code, "The lease has ended"));
   }
 
+  #publish(pin: Reservation, change: Pick<GpioChange, "cause" | "level" | "kernelTimestampNs">): void {
+    const about = { node: "kitchen", reservation: pin.id, namespace: "default", name: null, timestamp: "" };
+    const gpio = Number(pin.resource.slice("GPIO".length));
+    this.stream?.onChanges([{ type: "gpio.state.changed", ...about, gpio, dutyCycle: null, ...change }], 0);
+  }
+
   #at(gpio: number): Reservation | undefined {
     return [...this.#reservations.values()].find(({ resource }) => resource === `GPIO${gpio}`);
   }
@@ -216,7 +216,10 @@ export class FakeNode implements RemoteNode {
     if (this.#isStopped && mode.kind !== "input")
       throw new MeshError("FAILED_PRECONDITION", "Emergency stop");
     if (mode.kind === "output") this.driven.push(`${pin.resource} ${mode.initial}`);
+    if (mode.kind === "input") this.pulled.push(`${pin.resource} ${mode.pull}`);
     Object.assign(pin, { mode, isStopped: false });
+    if (mode.kind === "output")
+      this.#publish(pin, { cause: "write", level: mode.initial, kernelTimestampNs: null });
     return this.#observe(pin);
   }
 

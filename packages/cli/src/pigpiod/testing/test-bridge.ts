@@ -42,6 +42,7 @@ export function frame(
 export class TestConnection {
   readonly socket: Socket;
   readonly reports: Report[] = [];
+  onReport: ((report: Report) => void) | undefined;
   readonly #waiting: ((result: number | number[]) => void)[] = [];
 
   constructor(port: number, host: string) {
@@ -52,6 +53,7 @@ export class TestConnection {
     const take = (piece: Buffer) => {
       if (isNotifying) {
         this.reports.push(decodeReport(piece));
+        this.onReport?.(decodeReport(piece));
       } else if (dataBytes > 0) {
         dataBytes = 0;
         this.#waiting.shift()?.([...piece]);
@@ -71,6 +73,44 @@ export class TestConnection {
   }
 }
 
+export interface Callback {
+  readonly gpio: number;
+  readonly level: number;
+}
+
+/** Starts as pigpio's Python library does, and finds edges as it does: by comparing each report with the one before. */
+export async function startLibrary(commands: TestConnection, notifications: TestConnection) {
+  let lastLevels = Number(await notifications.send("BR1"));
+  let watched = 0;
+  const callbacks: Callback[] = [];
+  notifications.onReport = ({ flags, levels }) => {
+    if (flags !== 0) return;
+    const changed = (levels ^ lastLevels) & watched;
+    lastLevels = levels;
+    for (let gpio = 0; gpio < 32; gpio++) {
+      if ((changed >>> gpio) & 1) callbacks.push({ gpio, level: (levels >>> gpio) & 1 });
+    }
+  };
+  const handle = Number(await notifications.send("NOIB"));
+  return {
+    handle,
+    reports: notifications.reports,
+    /** The callbacks that have run. */
+    callbacks,
+    send: (...request: Parameters<typeof frame>) => commands.send(...request),
+    /** Sets the pins that have a callback, as bits. */
+    watch: (bits: number) => {
+      watched = bits;
+      return commands.send("NB", handle, bits);
+    },
+    /** Resolves when the reports that the bridge has sent so far have arrived. */
+    flush: async (): Promise<void> => {
+      await commands.send("BR2");
+      await new Promise(setImmediate);
+    },
+  };
+}
+
 /** Starts a bridge to a `FakeNode`, on a virtual clock. It stops with the test. */
 export async function startTestBridge(options: Partial<BridgeOptions> = {}) {
   const node = new FakeNode();
@@ -78,7 +118,14 @@ export async function startTestBridge(options: Partial<BridgeOptions> = {}) {
   const warnings: string[] = [];
   const bridge = new Bridge(
     { node, clock, warn: (message) => warnings.push(message) },
-    { pins: [4, 17, 18, 19], devices: ["i2c-1", "i2c-3:0x48", "spi-0.0"], port: 0, keep: false, ...options },
+    {
+      pins: [4, 17, 18, 19],
+      devices: ["i2c-1", "i2c-3:0x48", "spi-0.0"],
+      port: 0,
+      keep: false,
+      reportLeadMs: 0,
+      ...options,
+    },
   );
   const port = await bridge.start();
   onTestFinished(() => bridge.stop());
@@ -99,12 +146,8 @@ export async function startTestBridge(options: Partial<BridgeOptions> = {}) {
   async function program() {
     const commands = await open();
     const notifications = await open();
-    await notifications.send("BR1");
-    const handle = Number(await notifications.send("NOIB"));
     return {
-      handle,
-      reports: notifications.reports,
-      send: (...request: Parameters<typeof frame>) => commands.send(...request),
+      ...(await startLibrary(commands, notifications)),
       end: () => Promise.all([close(commands), close(notifications)]),
     };
   }

@@ -114,7 +114,6 @@ export const errorCode = {
   SOCK_READ_FAILED: -59,
   BAD_MICS_DELAY: -64,
   BAD_MILS_DELAY: -65,
-  I2C_OPEN_FAILED: -71,
   SPI_OPEN_FAILED: -73,
   BAD_I2C_BUS: -74,
   BAD_I2C_ADDR: -75,

@@ -146,7 +146,8 @@ describe("the specification's routes in /api/v1", () => {
   );
 
   it("charge the same rate limit", async () => {
-    expect(await expectSame(specified, { user: "ada", prepare: useUpRateLimit })).toEqual(["pins.release"]);
+    const handled = await expectSame(specified, { user: "ada", prepare: useUpRateLimit });
+    expect(handled).toEqual(["pins.get", "pins.release"]);
   });
 
   it("take a body up to the same size", async () => {
@@ -212,9 +213,9 @@ describe("any other request for /api/v1", () => {
 });
 
 describe("a request for /api/v2", () => {
-  it("is subject to the rate limit, unless it switches outputs off", async () => {
+  it("is subject to the rate limit, unless it finds an output or switches outputs off", async () => {
     const handled = handledIn(await walk("v2", requests, { user: "ada", prepare: useUpRateLimit }));
-    expect(handled).toEqual(["pins.release", ...stops]);
+    expect(handled).toEqual(["devices.get", "pins.get", "pins.release", ...stops]);
   });
 
   it("may have a body up to the limit of its route", async () => {

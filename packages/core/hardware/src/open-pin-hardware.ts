@@ -199,6 +199,7 @@ function absentHardware(problem: string): PinAdapters {
       configure: refuse,
       release: nothing,
       read: refuse,
+      peek: refuse,
       write: refuse,
       observe: () => () => {},
     },

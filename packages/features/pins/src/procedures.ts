@@ -8,7 +8,9 @@ import type { GpioUseCases } from "./use-cases.ts";
 
 export function pinProcedures(gpio: GpioUseCases): readonly Implementation[] {
   return [
-    implement(contract.showPins, ({ id }, context) => gpio.node(id, context)),
+    implement(contract.showPins, ({ id, levels }, context) =>
+      gpio.node(id, context, levels?.split(",").map(Number)),
+    ),
     implement(contract.listReservations, (query, context) => gpio.list(query, context)),
     implement(contract.reservePin, async (request, context) => {
       context.tell?.({ target: `${request.resource} of ${request.node} in ${request.namespace}` });

@@ -56,7 +56,8 @@ export interface GpioUseCases {
   i2c(id: ReservationId, transaction: I2cTransaction, context: CallContext): Promise<BusResult>;
   spi(id: ReservationId, transaction: SpiTransaction, context: CallContext): Promise<BusResult>;
   scan(node: NodeId, bus: number, context: CallContext): Promise<I2cScan>;
-  node(node: NodeId, context: CallContext): Promise<NodeGpio>;
+  /** @param levels the free pins to read */
+  node(node: NodeId, context: CallContext, levels?: readonly number[]): Promise<NodeGpio>;
   stops(context: CallContext): StopList;
   /** @param node null: all nodes */
   stop(node: NodeId | null, request: StopRequest, context: CallContext): Promise<StopList>;

@@ -96,6 +96,7 @@ export function withExpanders(components: WithExpandersComponents): GpioDriver {
         ? boardOf(line).then((board) => board.release(line, leave))
         : header.release(line, leave),
     read: (lines) => (lines.some(isExpanderLine) ? readMixed(lines, header, boardOf) : header.read(lines)),
+    peek: (line) => header.peek(line),
     async dropInherited(spared) {
       store?.dropUnclaimed(spared.flatMap((line) => expanderPinAt(line) ?? []).map(requestNameOf));
       await header.dropInherited?.(spared);

@@ -99,6 +99,13 @@ export interface GpioDriver extends Service {
   dropInherited?(spared: readonly number[]): Promise<void>;
   /** Reads levels, in the order of `lines`. @throws MeshError FAILED_PRECONDITION for a line that is not held, UNAVAILABLE */
   read(lines: readonly number[]): Promise<readonly Level[]>;
+  /**
+   * Reads the physical level of a free line, and leaves its direction and pull alone. A Pi's kernel still takes it from a bus.
+   *
+   * @returns null if this process holds it
+   * @throws MeshError as `configure`
+   */
+  peek(line: number): Promise<Level | null>;
   /** Drives outputs. @throws MeshError FAILED_PRECONDITION for a line that is not held as an output, UNAVAILABLE */
   write(levels: readonly LineLevel[]): Promise<void>;
   /** Subscribes to edges on all inputs with edge detection, in kernel order per line. Listeners must not throw. */

@@ -151,6 +151,14 @@ class PigpioGpio implements GpioDriver {
     });
   }
 
+  async peek(line: number): Promise<Level | null> {
+    return this.#queue.run(async () => {
+      this.#requireStarted();
+      if (this.#configured.has(line)) return null;
+      return (await this.#connection.request(command.READ, line)) === 1 ? "high" : "low";
+    });
+  }
+
   async write(levels: readonly LineLevel[]): Promise<void> {
     await this.#queue.run(async () => {
       this.#requireStarted();

@@ -1,5 +1,6 @@
 import { membershipStateSchema, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { levelSchema } from "./pin.ts";
 import { reservationIdSchema } from "./reservation.ts";
 import { emergencyStopSchema } from "./safety.ts";
 
@@ -31,6 +32,8 @@ export const headerPinSchema = z.object({
   /** The bus that currently uses the pin, such as `i2c-1` or `uart-0`. */
   bus: z.string().nullable(),
   reservation: reservationIdSchema.nullable(),
+  /** Only for a free pin that the request names in `levels`. */
+  level: levelSchema.optional(),
 });
 export type HeaderPin = z.infer<typeof headerPinSchema>;
 

@@ -76,6 +76,7 @@ export const tables: readonly CommandEntry[] = [
       { title: "Place", of: ({ position }) => position },
       { title: "Pin", of: ({ gpio, kind }) => (gpio === null ? kind : `GPIO${gpio}`) },
       { title: "Functions", of: ({ functions }) => functions.map(({ name }) => name).join(" ") },
+      { title: "Level", isOptional: true, of: ({ level }) => level },
       { title: "At power-up", isWide: true, of: ({ powerUpPull }) => powerUpPull },
       {
         title: "In use",

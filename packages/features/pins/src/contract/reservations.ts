@@ -24,7 +24,14 @@ const pins = "/api/v2/pins";
 export const showPins = procedure({
   name: "pins.show",
   summary: "Show a node's pins, their capabilities and their reservations",
-  input: z.strictObject(nodeFields),
+  input: z.strictObject({
+    ...nodeFields,
+    levels: z
+      .string()
+      .regex(/^\d{1,2}(,\d{1,2}){0,63}$/, "must be GPIO numbers, separated by commas, such as 4,17")
+      .optional()
+      .describe("Free pins to read without changing them, such as 4,17; needs the right to reserve pins"),
+  }),
   output: nodeGpioSchema,
   returns: "The header and its limits",
   right: pinRight("get"),

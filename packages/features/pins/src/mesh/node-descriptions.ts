@@ -5,7 +5,7 @@ import { reservationsIn, stopsIn } from "../collections.ts";
 import type { OwnGpio } from "../owner/pin-owner.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { withTimeout } from "./call-context.ts";
-import { pinOwner } from "./owner-procedures.ts";
+import { MAY_PEEK, pinOwner } from "./owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 
 type Components = Pick<GpioUseCaseComponents, "procedures" | "nodes" | "documents" | "clock">;
@@ -42,19 +42,20 @@ export function nodeDescriptions({
   }
 
   return {
-    async node(node, context) {
+    async node(node, context, levels) {
       demand(context.requester, { verb: "get", resource: "gpio", namespace: { any: true } });
+      if (levels !== undefined) demand(context.requester, MAY_PEEK);
       expectMember(nodes, node);
       const about = { node, nodeName: nodes.nameOf(node), membership: nodes.stateOf(node) };
       try {
         const answer = await procedures.call(
           pinOwner.describe,
-          { node },
+          { node, levels },
           withTimeout(context, ANSWERS_WITHIN_MS),
         );
         // The programs depend on the user's namespaces, and other users get what is kept.
         const { stoppedPrograms: _own, ...shared } = answer;
-        kept.set(node, shared);
+        if (levels === undefined) kept.set(node, shared);
         return { ...answer, ...about, status: "current" };
       } catch (error) {
         if (!(error instanceof MeshError)) throw error;

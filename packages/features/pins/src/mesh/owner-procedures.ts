@@ -12,6 +12,7 @@ import {
 } from "@pi-controller/hardware/schemas";
 import {
   batchSchema,
+  demand,
   type Implementation,
   implement,
   pollSchema,
@@ -44,6 +45,9 @@ import { settingSchema } from "../settings/setting.ts";
 const id = reservationIdSchema;
 /** An upper bound on an owner's granted and queued reservations. */
 const MAX_RESERVATIONS = 4_096;
+/** Whoever may reserve a free pin could read it anyway. */
+export const MAY_PEEK = { verb: "create", resource: "gpio", namespace: { any: true } } as const;
+
 /** Defines an internal procedure for a `PinOwner` method. The owner checks the caller's rights. */
 function ofOwner<Shape extends z.ZodRawShape, Output extends z.ZodType>(
   name: string,
@@ -65,7 +69,7 @@ export const pinOwner = {
   describe: {
     ...ofOwner(
       "describe",
-      {},
+      { levels: z.array(z.int().min(0).max(99)).max(64).readonly().optional() },
       nodeGpioSchema.omit({ node: true, nodeName: true, status: true, membership: true }),
     ),
     right: pinRight("get"),
@@ -152,8 +156,9 @@ export function ownerProcedures(
   isOff: (write: PinWrite) => boolean = () => true,
 ): readonly Implementation[] {
   return [
-    implement(pinOwner.describe, async (_input, { requester }) => {
-      const { stoppedPrograms, ...gpio } = await (await owner()).describe();
+    implement(pinOwner.describe, async ({ levels }, { requester }) => {
+      if (levels !== undefined) demand(requester, MAY_PEEK);
+      const { stoppedPrograms, ...gpio } = await (await owner()).describe(levels);
       const visible = stoppedPrograms?.filter(
         ({ namespace }) => requester.refusal({ verb: "list", resource: "gpio", namespace }) === undefined,
       );

@@ -24,6 +24,19 @@ async function reserve(wants: Partial<Wanted> = {}, by = originOf()): Promise<{ 
   return { id, token: token ?? "" };
 }
 
+it("reads the named pins that are free, and leaves an output driven that an ended lease has left", async () => {
+  const { id, token } = await reserve({ onExpire: "high" });
+  await machine.owner.release(id, { token, force: false }, originOf());
+  await reserve({ resource: "GPIO23" });
+  const levelsOf = async (lines: number[]) =>
+    (await machine.owner.describe(lines)).header.flatMap(({ gpio, level }) => (level ? [[gpio, level]] : []));
+  expect(await levelsOf([2, 17, 18, 23, 99])).toEqual([
+    [17, "low"],
+    [18, "high"],
+  ]);
+  expect(await levelsOf([18])).toEqual([[18, "high"]]);
+});
+
 it("refuses every request once it has stopped", async () => {
   const [{ id, token }, { owner }, ada] = [await reserve(), machine, originOf()];
   await machine.end();

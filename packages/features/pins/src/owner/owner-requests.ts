@@ -27,6 +27,7 @@ import type {
   ReleaseOptions,
   WriteResult,
 } from "./pin-owner.ts";
+import { withFreeLevels } from "./reporting/free-levels.ts";
 import { describeOwn, type Look, observedOf, viewOf } from "./reporting/views.ts";
 import type { Reservation } from "./reservation.ts";
 import type { EmergencyStops } from "./stopping/emergency-stops.ts";
@@ -54,14 +55,22 @@ export class OwnerRequests implements PinOwner {
     this.#buses = busAccess(parts, () => this.#demandReady());
   }
 
-  async describe(): Promise<OwnGpio> {
+  async describe(levels: readonly number[] = []): Promise<OwnGpio> {
     const { hardware, limits, registry, stops } = this.#parts;
     this.#demandReady();
     const { boardMilliwatts } = limits;
     const { lastStopMs } = stops;
     const outputs = registry.all().flatMap(({ isDriven, record }) => (isDriven ? record : []));
+    const own = describeOwn({
+      hardware,
+      registry,
+      stops: stops.all(),
+      boardMilliwatts,
+      asOf: this.#now().asOf,
+    });
     return {
-      ...describeOwn({ hardware, registry, stops: stops.all(), boardMilliwatts, asOf: this.#now().asOf }),
+      ...own,
+      ...(levels.length > 0 && { header: await withFreeLevels(this.#parts, own, levels) }),
       ...(stops.current && { stoppedPrograms: stops.stoppedPrograms(outputs) }),
       ...(lastStopMs !== undefined && { lastStopAt: new Date(lastStopMs).toISOString() }),
     };

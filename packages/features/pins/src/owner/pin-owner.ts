@@ -82,7 +82,8 @@ export type OwnGpio = Omit<NodeGpio, "node" | "nodeName" | "status" | "membershi
  * for quotas and budgets; INVALID_ARGUMENT naming the field.
  */
 export interface PinOwner {
-  describe(): Promise<OwnGpio>;
+  /** @param levels the lines to read, if they are free */
+  describe(levels?: readonly number[]): Promise<OwnGpio>;
   /** Returns the existing reservations among `ids`, or all without `ids`. Those that the caller may not get are left out. */
   list(ids: readonly ReservationId[] | undefined, context: CallOrigin): Promise<readonly OwnedReservation[]>;
   /**

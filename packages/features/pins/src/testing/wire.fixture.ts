@@ -44,6 +44,7 @@ export class Wire {
           this.interfere([line]) ?? hardware.gpio.release(line, leave),
       ),
       read: this.#through((lines: readonly number[]) => hardware.gpio.read(lines)),
+      peek: this.#through((line: number) => hardware.gpio.peek(line)),
       write: this.#through(
         (levels: Parameters<typeof hardware.gpio.write>[0]) =>
           this.interfere(levels.map(({ line }) => line)) ?? hardware.gpio.write(levels),

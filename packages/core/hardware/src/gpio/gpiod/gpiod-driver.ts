@@ -159,6 +159,20 @@ class GpiodDriver implements GpioDriver {
     return lines.map((line) => levels.get(line) ?? "low");
   }
 
+  async peek(line: number): Promise<Level | null> {
+    const chip = this.#chip;
+    if (chip === undefined) throw notStarted();
+    if (this.#requests.has(line)) return null;
+    const kernel = this.#native();
+    this.#checkFree(kernel, chip, line);
+    const request = new LineRequest(this.#parts(kernel), { chip }, new Map([[line, undefined]]));
+    try {
+      return request.get([line])[0] ?? null;
+    } finally {
+      request.close();
+    }
+  }
+
   async write(levels: readonly LineLevel[]): Promise<void> {
     for (const { line } of levels) {
       if (this.#taken(line).direction !== "output") throw noOutput(line);

@@ -30,7 +30,7 @@ export class LineRequest {
 
   /**
    * @param source the chip to request the lines from, or a request inherited from an earlier process
-   * @param configs undefined for inherited lines, which are not held until they are configured
+   * @param configs undefined for lines that stay as they are, such as inherited ones. They are not held until they are configured
    * @throws MeshError as `gpiodError`
    */
   constructor(

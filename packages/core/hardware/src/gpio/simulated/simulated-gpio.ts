@@ -111,12 +111,7 @@ class SimulatedGpio implements GpioDriver {
   }
 
   async configure(lines: ReadonlyMap<number, LineConfig>): Promise<void> {
-    if (!this.#isStarted) throw notStarted();
-    for (const line of lines.keys()) {
-      if (!(line >= 0 && line < this.#lineCount)) throw noSuchLine(line, this.#lineCount);
-      const consumer = this.#consumers.get(line);
-      if (consumer !== undefined && !this.#configured.has(line)) throw takenElsewhere(line, consumer);
-    }
+    this.#checkAvailable([...lines.keys()]);
     for (const [line, config] of lines) this.#setUp(line, config);
   }
 
@@ -131,6 +126,11 @@ class SimulatedGpio implements GpioDriver {
       const { config, debounce } = this.#configuredLine(line);
       return swappedWhen(config.activeLow, debounce?.level ?? this.#wires.level(line));
     });
+  }
+
+  async peek(line: number): Promise<Level | null> {
+    this.#checkAvailable([line]);
+    return this.#configured.has(line) ? null : this.#wires.level(line);
   }
 
   async write(levels: readonly LineLevel[]): Promise<void> {
@@ -148,6 +148,15 @@ class SimulatedGpio implements GpioDriver {
     const entry = (batch: readonly Edge[]) => listener(batch);
     this.#listeners.add(entry);
     return () => void this.#listeners.delete(entry);
+  }
+
+  #checkAvailable(lines: readonly number[]): void {
+    if (!this.#isStarted) throw notStarted();
+    for (const line of lines) {
+      if (!(line >= 0 && line < this.#lineCount)) throw noSuchLine(line, this.#lineCount);
+      const consumer = this.#consumers.get(line);
+      if (consumer !== undefined && !this.#configured.has(line)) throw takenElsewhere(line, consumer);
+    }
   }
 
   #setUp(line: number, config: LineConfig): void {

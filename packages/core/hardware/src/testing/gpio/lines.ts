@@ -83,6 +83,16 @@ export function describeLines(bench: GpioBench, { areExclusive }: { readonly are
       });
     });
 
+    it("that are free can be peeked at, unlike those that are held", async () => {
+      const { driver, a, b } = bench;
+      await configure([a, output("high")]);
+      await move(b, "high");
+      expect([await driver.peek(a), await driver.peek(b)]).toEqual([null, "high"]);
+      await move(b, "low");
+      expect(await driver.peek(b)).toBe("low");
+      await configure([b, input()]);
+    });
+
     it("can be reused after a release, and released when not held", async () => {
       const { driver, a, b } = bench;
       await configure([a, output("high")]);

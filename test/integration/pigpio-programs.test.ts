@@ -5,6 +5,7 @@ import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Client } from "@pi-controller/client";
+import { showPins } from "@pi-controller/client/routes";
 import type { GpioView } from "@pi-controller/pins/contract";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -138,6 +139,23 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
     await allReleased();
   });
 
+  it("runs a callback for the first edge of a pin that its program has not set up", async () => {
+    simulate(owner, ["GPIO22 high"]);
+    await waitFor("the wire is high", async () => {
+      const { header } = await client.call(showPins, { id: ownerId, levels: "22" });
+      return header.some(({ level }) => level === "high");
+    });
+    const { child, evaluate } = startProgram();
+    await evaluate("(pi := __import__('pigpio').pi(), seen := [])");
+    await evaluate("pi.callback(22, 2, lambda gpio, level, tick: seen.append(level))");
+    simulate(owner, ["GPIO22 low"]);
+    await waitFor("the callback has run", async () => (await evaluate("len(seen)")) !== 0);
+    expect(await evaluate("seen")).toEqual([0]);
+    child.kill("SIGKILL");
+    simulate(owner, WIRES);
+    await allReleased();
+  });
+
   it("shows each write at once to a loop that polls the wired input", async () => {
     const { child, evaluate } = startProgram();
     await evaluate("(led := LED(22), sense := InputDevice(27))");
@@ -202,7 +220,7 @@ describe.skipIf(skipWithout(capabilities.pigpioPrograms))("pigpio programs", () 
     const commands = [
       "mg 4 m 4 w mg 4 w 4 1 r 4 bc1 16 r 4 w 4 2 w 54 1 prg 32 prg 4 gdc 4 gpw 4",
       "pfs 4 50 pfg 4 p 4 256 p 4 51 gdc 4 prs 4 1000 gdc 4 prs 4 24 prrg 4 s 4 499 s 4 1500 gpw 4 gdc 4",
-      "m 4 r mg 4 gpw 4 fg 4 300001 wdog 4 60001 hp 4 50 1 nb 40 1 i2crb 7 0 i2co 1 128 0 spic 7 trig 4 101 1 trig 4 10 1 r 4 mils 60001",
+      "m 4 r mg 4 gpw 4 fg 4 300001 wdog 4 60001 hp 4 50 1 nb 40 1 i2crb 7 0 i2co 1 128 0 spic 7 m 4 w trig 4 101 1 trig 4 10 1 r 4 mils 60001",
     ].join(" ");
     const expected = await pigs(commands, daemon.port);
     expect(expected).toMatch(/^0\n1\n1\n0\n-5\n/);

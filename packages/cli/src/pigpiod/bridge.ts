@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { type Clock, errorMessage, repeat, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { bitsOf, type Context } from "./commands/context.ts";
+import type { Context } from "./commands/context.ts";
 import { execute } from "./commands/execute.ts";
 import { Handshakes } from "./handshakes.ts";
 import { type Listener, listenOnLoopback } from "./listen.ts";
@@ -44,8 +44,7 @@ export class Bridge {
     const { node, clock } = components;
     const link = new Link(components);
     const ticks = new Ticks(clock);
-    const pulledUp = options.pins.filter((gpio) => featuresOf(node.board, gpio).powerUpPull === "up");
-    const notifier = new Notifier({ ...components, ticks }, bitsOf(pulledUp));
+    const notifier = new Notifier({ ...components, ticks });
     const readPin = batchedReads(node.channel);
     const inputs = new InputCache({ ...components, readPin });
     const parts = { ...components, link, ticks, notifier, readPin, inputs };

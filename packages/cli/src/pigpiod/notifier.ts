@@ -36,12 +36,10 @@ export class Notifier {
   readonly #subscribers = new Handles<Subscriber>();
   readonly #watchdogs = new Map<number, { readonly timer: SingleTimer; readonly timeoutMs: number }>();
   readonly #keepAlive: SingleTimer;
-  #levels: number;
+  #levels = 0;
 
-  /** @param idleLevels stand in for the pins that have not been read yet, as bits. They never cause a report */
-  constructor(components: Components, idleLevels = 0) {
+  constructor(components: Components) {
     this.#components = components;
-    this.#levels = idleLevels;
     this.#keepAlive = new SingleTimer(components.clock, () => this.#sendKeepAlives());
   }
 

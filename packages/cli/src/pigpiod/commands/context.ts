@@ -86,3 +86,14 @@ export async function forAll(
   await Promise.allSettled(actions);
   await Promise.all(actions);
 }
+
+/** Brings the known level of every pin up to date, and changes nothing. Never rejects. */
+export async function refreshLevels({ node, notifier, pins }: Context): Promise<void> {
+  const free = [...pins.values()].filter(({ isInUse }) => !isInUse).map(({ gpio }) => gpio);
+  // After a failure, the last known levels stand. Reserving a pin instead would set its pull, which could switch a relay.
+  const peeked = free.length === 0 ? [] : await node.peek(free).catch(() => []);
+  for (const { gpio, level } of peeked)
+    if (gpio !== null && level !== undefined && pins.get(gpio)?.isInUse === false)
+      notifier.observed(gpio, level);
+  await forAll([...pins.values()], (pin) => pin.refresh());
+}

@@ -217,10 +217,21 @@ describe("notifications", () => {
     },
   );
 
-  it("invent no edge for a program that watches a pin before its level is known, but warn", async () => {
+  it("run one callback for the first edge of a pin that a program watches without setting it up", async () => {
     const { node, program, warnings } = await startTestBridge();
     node.edge(17, "high", 1);
     const { watch, flush, callbacks } = await program();
+    expect(node.reserved).toEqual([]);
+    await watch(BIT);
+    node.edge(17, "low", 2);
+    await flush();
+    expect([callbacks, warnings]).toEqual([[{ gpio: 17, level: 0 }], []]);
+  });
+
+  it("invent no edge for a pin that has changed between a program's start and its watch, but warn", async () => {
+    const { node, program, warnings } = await startTestBridge();
+    const { watch, flush, callbacks } = await program();
+    node.edge(17, "high", 1);
     await watch(BIT);
     node.edge(17, "low", 2);
     node.edge(17, "high", 3);

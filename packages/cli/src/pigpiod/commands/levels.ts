@@ -12,6 +12,7 @@ import {
   type Handlers,
   pinOf,
   pinsIn,
+  refreshLevels,
   somePermitted,
   userPinOf,
 } from "./context.ts";
@@ -79,8 +80,7 @@ export const levelCommands: Handlers = {
 
   async BR1(_request, session, context) {
     if (!(await context.handshakes.onBankRead(session))) return readBank(session, context);
-    // Free pins are left out: reserving one sets its pull, which could switch a relay that no program has asked for.
-    await forAll([...context.pins.values()], (pin) => pin.refresh());
+    await refreshLevels(context);
     return context.notifier.levels;
   },
   BS1: writeBank("high"),

@@ -6,7 +6,8 @@ import {
   holdReservation,
   type PinChannel,
 } from "@pi-controller/client";
-import type { GpioMode, GpioView, NodeGpio } from "@pi-controller/hardware/schemas";
+import { showPins } from "@pi-controller/client/routes";
+import type { GpioMode, GpioView, HeaderPin, NodeGpio } from "@pi-controller/hardware/schemas";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 
 /** Port: the node whose pins the bridge serves. Methods throw MeshError. */
@@ -18,6 +19,8 @@ export interface RemoteNode {
   readonly channel: Pick<PinChannel, "read" | "readAll" | "write" | "setMode" | "i2c" | "spi" | "status">;
   /** Asks the node itself. @throws UNAVAILABLE if it does not answer */
   probe(): Promise<Pick<NodeGpio, "lastStopAt">>;
+  /** Reads those of the pins that are free, without changing them. */
+  peek(gpios: readonly number[]): Promise<readonly Pick<HeaderPin, "gpio" | "level">[]>;
   /** Reserves a pin or device, and renews the lease. */
   hold(resource: string, mode: GpioMode, onLost: (reason: MeshError) => void): Promise<Held>;
   release(grant: Grant): Promise<void>;
@@ -67,6 +70,8 @@ export async function connectToNode(
       if (current.status === "current") return current;
       throw new MeshError("UNAVAILABLE", `${board.nodeName} is not responding`);
     },
+    peek: async (gpios) =>
+      (await client.call(showPins, { id, levels: gpios.join() }, { timeoutMs: TIMEOUT_MS })).header,
     hold: (resource, mode, onLost) => holdReservation(client, { ...terms, resource, mode }, { onLost }),
     release: (grant) =>
       client.gpio.release(grant.id, grant.token === null ? {} : { token: grant.token }, {

@@ -116,6 +116,13 @@ export class FakeNode implements RemoteNode {
     return this.#stops === 0 ? {} : { lastStopAt: new Date(this.#stops).toISOString() };
   }
 
+  async peek(gpios: readonly number[]) {
+    this.#requireUp();
+    return gpios
+      .filter((gpio) => this.#at(gpio) === undefined)
+      .map((gpio) => ({ gpio, level: this.#wires.get(`GPIO${gpio}`) ?? (gpio === 5 ? "high" : "low") }));
+  }
+
   async hold(resource: string, mode: GpioMode, onLost: (reason: MeshError) => void) {
     this.#requireUp();
     if (this.taken.has(resource) || this.reserved.includes(resource)) {

@@ -2214,6 +2214,9 @@ importers:
       esbuild:
         specifier: 0.28.2
         version: 0.28.2
+      typescript:
+        specifier: 7.1.2
+        version: 7.1.2
 
   test:
     dependencies:

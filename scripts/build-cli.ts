@@ -9,7 +9,8 @@ import { checkInitializers } from "./check-bundle.ts";
 import { builtinsAsConstants } from "./cli-package/builtins.ts";
 import { deferConstants } from "./cli-package/defer-constants.ts";
 import { asAscii, withProcedureNames } from "./cli-package/rewrites.ts";
-import { repositoryRoot } from "./processes.ts";
+import { writeNpmManifest } from "./npm-package.ts";
+import { repositoryManifest, repositoryRoot } from "./processes.ts";
 
 /** The command exits before a larger heap would matter, and avoids the garbage collections of a small one. */
 export const CLI_FLAGS = ["--min-semi-space-size=16"] as const;
@@ -45,8 +46,10 @@ async function precomputedIndex(): Promise<Plugin> {
 /**
  * Builds the CLI: the small entry point pictl.mjs, and cli/program.js with all the rest. Node takes longer to resolve and link dozens
  * of chunks than to read that file, in which each constant is evaluated only when it is first read.
+ *
+ * @returns its source files, relative to the repository
  */
-export async function buildCli(directory: string, version: string): Promise<void> {
+export async function buildCli(directory: string): Promise<readonly string[]> {
   const common: BuildOptions = {
     absWorkingDir: repositoryRoot,
     bundle: true,
@@ -55,7 +58,7 @@ export async function buildCli(directory: string, version: string): Promise<void
     platform: "node",
     format: "esm",
     target: "node26",
-    define: { PI_CONTROLLER_VERSION: JSON.stringify(version) },
+    define: { PI_CONTROLLER_VERSION: JSON.stringify(repositoryManifest().version) },
     logLevel: "warning",
   };
   const index = await precomputedIndex();
@@ -68,8 +71,9 @@ export async function buildCli(directory: string, version: string): Promise<void
   });
   writeFileSync(entry, await deferred(readFileSync(entry, "utf8"), common));
   const program = join(directory, "cli/program.js");
-  await build({
+  const { metafile } = await build({
     ...common,
+    metafile: true,
     entryPoints: [join(SOURCES, "program.ts")],
     outfile: program,
     // In a script, `import.meta` is a syntax error.
@@ -81,6 +85,17 @@ export async function buildCli(directory: string, version: string): Promise<void
   const code = asAscii(await deferred(withProcedureNames(readFileSync(program, "utf8")), common));
   // Node can only save a script's code after it has run, not a module's. esbuild's own script format refuses a top-level await.
   writeFileSync(program, `(async () => { "use strict";\n${code}})();\n`);
+  return Object.keys(metafile.inputs);
+}
+
+/** Writes the npm package of `pictl`, which has no dependency, into an empty directory. */
+export async function buildCliPackage(directory: string): Promise<void> {
+  writeNpmManifest(directory, await buildCli(join(directory, "dist")), {
+    name: "@pi-controller/cli",
+    description: "Controls a Pi-Controller mesh from a terminal",
+    bin: { pictl: "./dist/pictl.mjs" },
+    engines: { node: ">=26" },
+  });
 }
 
 async function deferred(code: string, { target = [] }: BuildOptions): Promise<string> {

@@ -17,6 +17,7 @@ const MANUAL = ["manual/src/build.ts"];
 const DEMO_PEER = ["peer-loader", "peer-program", "preparation"].map((name) => `scripts/demo/${name}.ts`);
 const PROGRAMS = [
   "scripts/start.ts",
+  "scripts/build-clients.ts",
   "scripts/demo/main.ts",
   "scripts/install/build.ts",
   "scripts/install/upgrade.ts",

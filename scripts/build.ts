@@ -23,7 +23,7 @@ import { type ChunkScript, chunkScripts, type Layer, layerOf } from "./chunk-scr
 import { refuseNamesOfCommonJs } from "./common-js-imports.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { buildCompanions, OPTIONS, peerOptions } from "./peer-bundle.ts";
-import { bundleDirectory, repositoryManifest, repositoryRoot } from "./processes.ts";
+import { bundleDirectory, repositoryRoot } from "./processes.ts";
 import { reserve } from "./reservation.ts";
 
 /** Entries of dist/ other than the program: packages, build metadata, and data of peers and tests. */
@@ -156,7 +156,7 @@ async function buildPrograms(): Promise<void> {
   cpSync(join(openApiDirectory, "v2.json"), join(bundleDirectory, "openapi", "v2.json"));
   copyAddons(bundleDirectory, repositoryRoot);
   await buildHelper(bundleDirectory);
-  await buildCli(bundleDirectory, repositoryManifest().version);
+  await buildCli(bundleDirectory);
   await stopEsbuild();
 }
 

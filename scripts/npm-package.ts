@@ -1,39 +1,24 @@
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { copyFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { componentsIn, licenceText } from "./package/components.ts";
+import { repositoryManifest, repositoryRoot } from "./processes.ts";
 
-export interface Manifest {
-  readonly name: string;
-  readonly license: string;
-  readonly exports: Readonly<Record<string, string>>;
-  readonly dependencies: Readonly<Record<string, string>>;
-  readonly devDependencies?: Readonly<Record<string, string>>;
-}
+const INTRODUCTION =
+  "This package is under the Apache License 2.0: see LICENSE. It includes the software below.";
 
 /**
- * Makes npm pack a build instead of a package's sources. `npm pack` runs it with `pack` before, and with `restore` after.
+ * Completes a built package with its package.json and licences.
  *
- * @param build writes the files to pack, including package.json, into the given directory
+ * @param bundled the source files of its bundles, relative to the repository
  */
-export async function npmPackage(
+export function writeNpmManifest(
   directory: string,
-  build: (directory: string, manifest: Manifest) => Promise<void>,
-): Promise<void> {
-  const manifestFile = join(directory, "package.json");
-  /** Where the manifest of the repository is while npm packs the other one. */
-  const keptFile = join(directory, ".types", "package.json");
-  // If it already exists, an interrupted pack left it behind.
-  if (existsSync(keptFile)) renameSync(keptFile, manifestFile);
-  if (process.argv[2] === "restore") {
-    rmSync(join(directory, "dist"), { recursive: true, force: true });
-    return;
-  }
-  const manifest = readManifest(manifestFile);
-  const text = readFileSync(manifestFile);
-  mkdirSync(dirname(keptFile), { recursive: true });
-  writeFileSync(keptFile, text);
-  await build(directory, manifest);
-}
-
-export function readManifest(file: string): Manifest {
-  return JSON.parse(readFileSync(file, "utf8")) as Manifest;
+  bundled: readonly string[],
+  { name, ...fields }: Readonly<Record<string, unknown>> & { readonly name: string },
+): void {
+  const { version } = repositoryManifest();
+  const manifest = { name, version, license: "Apache-2.0", type: "module", ...fields };
+  writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+  copyFileSync(join(repositoryRoot, "LICENSE"), join(directory, "LICENSE"));
+  writeFileSync(join(directory, "dist", "licences.txt"), licenceText(INTRODUCTION, componentsIn(bundled)));
 }

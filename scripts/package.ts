@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { findProgram } from "../test/support/find-program.ts";
 import { buildPeer, PEER_SOURCES } from "./build.ts";
+import { CLIENT_SOURCES } from "./build-clients.ts";
 import { buildApiSchemasPage, buildUi, MANUAL_SOURCES } from "./build-ui.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { type Architecture, architectures, wantedArchitectures } from "./package/architecture.ts";
@@ -29,6 +30,7 @@ is an apt repository that any web server can serve: see docs/guides/install.md.
 const PACKAGE_SOURCES: readonly string[] = [
   ...PEER_SOURCES,
   ...MANUAL_SOURCES,
+  ...CLIENT_SOURCES,
   "scripts/{files,package,processes,programs}.ts",
   "scripts/{build-addons.mjs,install/*.ts}",
   "{scripts/package,packaging}/**/*",

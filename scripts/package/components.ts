@@ -79,9 +79,16 @@ function packagesInPeer(): string[] {
   const { inputs } = JSON.parse(readFileSync(join(bundleDirectory, "meta.json"), "utf8")) as {
     inputs: object;
   };
-  const directories = Object.keys(inputs).flatMap(
-    (file) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? [],
-  );
+  return packagesOf(Object.keys(inputs));
+}
+
+/** Lists the npm packages that a bundle's source files belong to. @param files relative to the repository */
+export function componentsIn(files: readonly string[]): Component[] {
+  return distinctComponents(packagesOf(files).map(readComponent));
+}
+
+function packagesOf(files: readonly string[]): string[] {
+  const directories = files.flatMap((file) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
   return [...new Set(directories)]
     .map((directory) => join(repositoryRoot, directory))
     .filter((directory) => existsSync(join(directory, "package.json")));

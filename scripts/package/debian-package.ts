@@ -18,6 +18,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { missingPackages } from "../../test/support/find-program.ts";
 import { programParts } from "../build.ts";
+import { buildClients, clientsDirectory } from "../build-clients.ts";
 import { copyAddons } from "../bundle-addons.ts";
 import { setPublicModes } from "../files.ts";
 import { OPTIONS } from "../peer-bundle.ts";
@@ -72,6 +73,9 @@ export async function packFor(
     cpSync(join(packaging, "files"), root, { recursive: true });
     const program = join(root, "usr/lib/pi-controller");
     copyProgram(program, architecture, dependencies);
+    await buildClients();
+    cpSync(clientsDirectory, join(program, "clients"), { recursive: true });
+    rmSync(join(program, "clients", ".sources"), { force: true });
     await build({
       ...OPTIONS,
       entryPoints: ["scripts/install/upgrade.ts"],

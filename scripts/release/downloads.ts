@@ -1,20 +1,14 @@
-// The parts of a release that nodes do not need: container images, npm packages, the manual and the list of components.
-import { copyFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+// The parts of a release beside the Debian packages: container images, npm packages, the manual and the list of components.
+import { copyFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildClient } from "../build-client.ts";
+import { buildClients, clientsDirectory } from "../build-clients.ts";
 import { buildUi, manualDirectory } from "../build-ui.ts";
 import { containerImageName, makeContainerImage } from "../container/container-image.ts";
 import { writeDeploymentFiles } from "../container/deployment-files.ts";
-import { type Manifest, readManifest } from "../npm-package.ts";
-import { buildCliPackage } from "../pack-cli.ts";
 import { bundledComponents, type Component, distinctComponents, licenceText } from "../package/components.ts";
 import { installFor } from "../package/target-dependencies.ts";
 import { repositoryManifest, repositoryRoot } from "../processes.ts";
-import { runProgram } from "../programs.ts";
 import type { ReleasePackage } from "./release-package.ts";
-
-const LICENCES = "licences.txt";
 
 /** Adds them to a release folder that has these packages of the checkout. */
 export async function addDownloads(directory: string, packages: readonly ReleasePackage[]): Promise<void> {
@@ -30,12 +24,7 @@ export async function addDownloads(directory: string, packages: readonly Release
   writeDeploymentFiles(directory, repositoryManifest().version);
   writeComponents(directory, distinctComponents(components));
   await addManual(directory);
-  console.log("Building pictl and the SDK, which takes a minute or more ...");
-  await addNpmPackage(directory, "cli", buildCliPackage);
-  // Type checking is the job of `npm run check`.
-  await addNpmPackage(directory, "client", (folder, manifest) =>
-    buildClient(folder, manifest, ["--noCheck"]),
-  );
+  await addClients(directory);
 }
 
 function writeComponents(directory: string, components: readonly Component[]): void {
@@ -48,7 +37,7 @@ function writeComponents(directory: string, components: readonly Component[]): v
     "",
     readFileSync(join(repositoryRoot, "LICENSE"), "utf8"),
   ];
-  writeFileSync(join(directory, LICENCES), licenceText(introduction.join("\n"), components));
+  writeFileSync(join(directory, "licences.txt"), licenceText(introduction.join("\n"), components));
 }
 
 async function addManual(directory: string): Promise<void> {
@@ -58,21 +47,11 @@ async function addManual(directory: string): Promise<void> {
   cpSync(manualDirectory, join(directory, "manual"), { recursive: true, filter });
 }
 
-/** @param name of the workspace package's folder in packages/ */
-async function addNpmPackage(
-  directory: string,
-  name: string,
-  build: (folder: string, manifest: Manifest) => Promise<void>,
-): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), "pi-controller-npm-"));
-  try {
-    await build(folder, readManifest(join(repositoryRoot, "packages", name, "package.json")));
-    copyFileSync(join(repositoryRoot, "LICENSE"), join(folder, "LICENSE"));
-    copyFileSync(join(directory, LICENCES), join(folder, "dist", LICENCES));
-    const command = ["npm", "pack", folder, "--ignore-scripts", "--pack-destination", directory];
-    const { code, stderr } = await runProgram(command, { directory: folder, debianPackage: "npm" });
-    if (code !== 0) throw new Error(`npm cannot pack packages/${name}: ${stderr.trim()}`);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+/** The files that nodes hand out, under the names that `npm pack` would give them. */
+async function addClients(directory: string): Promise<void> {
+  await buildClients();
+  const { version } = repositoryManifest();
+  for (const [built, name] of Object.entries({ "pictl.tgz": "cli", "sdk.tgz": "client" })) {
+    copyFileSync(join(clientsDirectory, built), join(directory, `pi-controller-${name}-${version}.tgz`));
   }
 }

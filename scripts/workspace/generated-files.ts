@@ -13,9 +13,6 @@ const CATALOG = "packages/catalog";
 /** The core packages that have a manifest or a contract, as features do. */
 const CORE_IN_CATALOG = ["packages/core/access", "packages/core/operations", "packages/core/roster"];
 
-/** `npm pack` names its file before it runs our scripts, so these two need a copy of the product's version. No other package has one. */
-const PACKED = ["packages/cli", "packages/client"];
-
 /** Each list of the catalog, with the entry point that it collects and the import clause for that. */
 const LISTS = {
   manifests: { entryPoint: "manifest", clause: (name: string) => `{ manifest as ${name} }` },
@@ -43,14 +40,12 @@ export function outdatedFiles(root: string): GeneratedFile[] {
     catalogModule("contracts", ["contracts"], listed),
     catalogModule("pictl", ["contracts", "cli"], listed, { isLazy: true }),
   ];
-  const { version } = JSON.parse(read(root, "package.json") ?? "{}") as { version?: string };
 
   return [
     ...modules.filter(({ path, text }) => read(root, path) !== text),
     ...updateJson(root, join(CATALOG, "package.json"), {
       dependencies: Object.fromEntries(names.map((name) => [name, "workspace:*"])),
     }),
-    ...PACKED.flatMap((directory) => updateJson(root, join(directory, "package.json"), { version })),
     ...references(".", packages),
     ...packages.flatMap(({ directory, dependencies }) =>
       references(

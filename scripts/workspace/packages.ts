@@ -1,6 +1,12 @@
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { readManifest } from "../npm-package.ts";
+
+interface Manifest {
+  readonly name: string;
+  readonly exports: Readonly<Record<string, string>>;
+  readonly dependencies: Readonly<Record<string, string>>;
+  readonly devDependencies?: Readonly<Record<string, string>>;
+}
 
 export interface WorkspacePackage {
   /** Such as `@pi-controller/pins`. */
@@ -32,4 +38,8 @@ export function readWorkspace(root: string): WorkspacePackage[] {
       };
     })
     .toSorted((one, other) => one.name.localeCompare(other.name, "en"));
+}
+
+export function readManifest(file: string): Manifest {
+  return JSON.parse(readFileSync(file, "utf8")) as Manifest;
 }

@@ -171,6 +171,17 @@ describe.skipIf(skipWithout(capabilities.machines))("the installed package", () 
     await expect.poll(() => issueOf(one), { interval: 500 }).not.toContain("Set-up code");
   });
 
+  it.each(["sdk.tgz", "pictl.tgz"])("hands out %s", async (fileName) => {
+    const answer = await askFrom(
+      laptop.host,
+      `https://${one.host.address}:${PORT}/api/v2/clients/${fileName}`,
+      {
+        headers: { authorization: `Bearer ${access.apiToken}` },
+      },
+    );
+    expect(answer).toMatchObject({ status: 200, headers: { "content-type": "application/gzip" } });
+  });
+
   it("lets only members of its Unix group use pictl without logging in", async () => {
     await one.run(["useradd", "--create-home", "--groups", "pi-controller-admin", "mona"]);
     await one.run(["useradd", "--create-home", "nemo"]);

@@ -374,6 +374,7 @@ describe("pictl", () => {
       // Cookies, and callers without a login.
       "DELETE /api/v2/session",
       "GET /api/v2/certificates/root",
+      "GET /api/v2/clients/{fileName}",
       // pictl follows events over a WebSocket.
       "GET /api/v2/events/stream",
       "GET /api/v2/openapi.json",

@@ -1,13 +1,12 @@
 // Features: all
 import { execFile, execFileSync } from "node:child_process";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createClient } from "@pi-controller/client";
 import { meshMethods } from "@pi-controller/client/procedures";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { buildClient } from "../../scripts/build-client.ts";
-import { readManifest } from "../../scripts/npm-package.ts";
+import { buildClients, clientsDirectory } from "../../scripts/build-clients.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { startMesh } from "../support/meshes.ts";
 import { Cleanup } from "../support/peer-process.ts";
@@ -22,12 +21,11 @@ describe("the client package, used outside this repository", () => {
   let program: string;
   beforeAll(async () => {
     program = cleanup.temporaryDirectory();
-    const source = join(repositoryRoot, "packages", "client");
     const installed = join(program, "node_modules", "@pi-controller", "client");
     mkdirSync(installed, { recursive: true });
-    await buildClient(installed, readManifest(join(source, "package.json")));
-    expect(JSON.stringify(readManifest(join(installed, "package.json")))).not.toContain("workspace:");
-    symlinkSync(join(source, "node_modules", "zod"), join(program, "node_modules", "zod"));
+    await buildClients();
+    const archive = join(clientsDirectory, "sdk.tgz");
+    execFileSync("tar", ["--extract", "--strip-components=1", "--file", archive], { cwd: installed });
     writeFileSync(join(program, "package.json"), '{ "type": "module" }');
   });
 

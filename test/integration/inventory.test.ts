@@ -43,7 +43,7 @@ const PUBLIC = [
 ];
 /** It needs no login either, but answers 401 to everyone without the key of a sensor. */
 const KEYED = "GET /report/{key}";
-/** Routes open to every logged-in user, whatever their roles: their own data, what they may sign, and the API description. */
+/** Routes open to every logged-in user, whatever their roles: their own data, what they may sign, the API description and its clients. */
 const OWN = [
   "DELETE /api/v2/conflicts/{id}",
   "DELETE /api/v2/session",
@@ -51,6 +51,7 @@ const OWN = [
   "DELETE /api/v2/signatures/{id}",
   "GET /api/v2/api-tokens",
   "GET /api/v2/client-certificates",
+  "GET /api/v2/clients/{fileName}",
   "GET /api/v2/conflicts",
   "GET /api/v2/conflicts/{id}",
   "GET /api/v2/logins",

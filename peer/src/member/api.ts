@@ -90,7 +90,8 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
           self: security.useCases.status(undefined).node,
         });
       },
-      readOpenApi: async () => (await import("./openapi-files.ts")).readOpenApi(),
+      readOpenApi: async () => (await import("./built-files.ts")).readBuilt("openapi", "v2.json"),
+      readClient: async (fileName) => (await import("./built-files.ts")).readBuilt("clients", fileName),
       protoFiles: async () => (await import("@pi-controller/grpc/proto-files")).protoFiles,
     },
     {

@@ -139,6 +139,7 @@ describe("the client's security API", () => {
       "GET /metrics",
       "GET /api/v2/protos",
       "GET /api/v2/protos/{fileName}",
+      "GET /api/v2/clients/{fileName}",
       "GET /healthz",
       "GET /readyz",
       "GET /api/v2/oidc/callback",

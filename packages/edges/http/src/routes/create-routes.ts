@@ -9,6 +9,7 @@ import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { Caller } from "../access/caller.ts";
 import type { PeerProtocol } from "../access/route-access.ts";
 import type { EventReader } from "../stream/event-streams.ts";
+import { clientRoute, type ReadClient } from "./client-route.ts";
 import type { ListedRoute } from "./deferred-route.ts";
 import {
   enrolmentRoutes,
@@ -46,6 +47,8 @@ export interface RouteComponents {
   readonly protoFiles?: () => Promise<Readonly<Record<string, string>>>;
   /** Reads the OpenAPI document, as the build has written it. */
   readonly readOpenApi?: () => Promise<Buffer>;
+  /** Reads the npm package of a client. */
+  readonly readClient?: ReadClient;
   /** The request methods and gossip topics of this peer, for the inventory. */
   readonly peerProtocols?: () => readonly PeerProtocol[];
 }
@@ -72,6 +75,7 @@ export function createRoutes(components: RouteComponents, options: RouteOptions)
     ...procedureRoutes(procedures, gateway),
     ...peerRoutes({ metricsText: options.metricsText, openApi }),
     ...protoRoutes(components.protoFiles ?? (async () => ({}))),
+    clientRoute(components.readClient),
     ...healthRoutes(health, maySeeChecks),
     ...sessionRoutes(security),
     ...invitationRoutes(security.invitations),

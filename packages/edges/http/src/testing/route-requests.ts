@@ -28,6 +28,7 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "GET /api/v2/pins/changes": { path: "/api/v2/pins/changes" },
   "GET /api/v2/mesh": { path: "/api/v2/mesh" },
   "GET /api/v2/openapi.json": { path: "/api/v2/openapi.json" },
+  "GET /api/v2/clients/{fileName}": { path: "/api/v2/clients/sdk.tgz" },
   "GET /api/v2/protos": { path: "/api/v2/protos" },
   "GET /api/v2/protos/{fileName}": { path: "/api/v2/protos/common.proto" },
   "GET /healthz": { path: "/healthz" },

@@ -102,6 +102,7 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
       installation: memoryInstallation,
       recovery: { recover: async () => ({ userName: "ada" }) },
       protoFiles: async () => ({ "common.proto": 'syntax = "proto3";\n' }),
+      readClient: async (fileName) => Buffer.from(fileName),
       readOpenApi: async () => Buffer.from('{"openapi":"3.1.1"}'),
       downloads,
       uploads,

@@ -19,11 +19,13 @@ afterAll(() => cleanup.run());
 
 let first: PeerProcess;
 let second: PeerProcess;
+let rootCertificate: string;
 const meshAt = ({ url }: PeerProcess) =>
   meshMethods(createClient({ baseUrl: url, credentials: { bearer: first.access.apiToken } }));
 
 beforeAll(async () => {
   [first, second] = await startMesh(cleanup, 2);
+  rootCertificate = await (await fetch(`${first.url}/root.pem`)).text();
   await meshAt(first).devices.create({ name: "pump", node: "pi-b", kind: "switch", gpio: 17 });
 });
 
@@ -41,7 +43,7 @@ async function startLink() {
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
     async cutDuring(work: () => Promise<unknown>): Promise<void> {
       isCut = true;
       for (const socket of sockets.splice(0)) socket.destroy();
@@ -56,7 +58,7 @@ function runExample(language: string, url: string): () => string {
   const example = examplesInSection("docs/guides/streams.md", "Examples").find(
     (each) => each.language === language,
   );
-  const text = (example?.text ?? "").replace("http://127.0.0.1:8080", url);
+  const text = (example?.text ?? "").replace("https://pi-a.local:8080", url);
   const cwd = cleanup.temporaryDirectory();
   mkdirSync(join(cwd, "node_modules/@pi-controller"), { recursive: true });
   symlinkSync(join(repositoryRoot, "packages/client"), join(cwd, "node_modules/@pi-controller/client"));
@@ -67,7 +69,9 @@ function runExample(language: string, url: string): () => string {
     sh: ["sh", "example.sh", `TOKEN=${apiToken}`],
   }[language] as [string, string, string];
   writeFileSync(join(cwd, file), `${prelude}\n${text}\n`);
-  const child = spawn(program, [file], { cwd, detached: true, stdio: ["ignore", "pipe", "inherit"] });
+  writeFileSync(join(cwd, "root.pem"), rootCertificate);
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: "root.pem" };
+  const child = spawn(program, [file], { cwd, env, detached: true, stdio: ["ignore", "pipe", "inherit"] });
   onTestFinished(() => void process.kill(-Number(child.pid)));
   let printed = "";
   child.stdout.on("data", (chunk) => (printed += chunk));

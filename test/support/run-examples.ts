@@ -77,7 +77,7 @@ export async function runExamples(
   if (!existsSync(home)) prepareDirectory(directory, home, mesh);
   const steps = examples.map((example, index) => {
     const place = `${example.file}:${example.line}`;
-    const filled = fillIn(example, mesh, directory);
+    const filled = fillIn(example, mesh);
     if (example.savedAs !== undefined)
       return `cat > ${example.savedAs} <<'END_OF_FILE'\n${filled}\nEND_OF_FILE\n`;
     if (example.language === "python")
@@ -104,6 +104,7 @@ export async function runExamples(
       USER_NAME: mesh.userName,
       FINGERPRINT: new X509Certificate(mesh.rootCertificate).fingerprint256,
       TOKEN: mesh.apiToken,
+      NODE_EXTRA_CA_CERTS: join(directory, "root.pem"),
     },
   });
   const ended = new Promise<number>((resolve) => child.on("close", (code) => resolve(code ?? 1)));
@@ -120,7 +121,6 @@ function prepareDirectory(directory: string, home: string, mesh: TriedMesh): voi
     join(repositoryRoot, "packages", "client"),
     join(directory, "node_modules", "@pi-controller", "client"),
   );
-  writeFileSync(join(directory, "api-token"), mesh.apiToken);
   writeFileSync(join(directory, "root.pem"), mesh.rootCertificate);
   writeK3sFiles(directory);
   writeFileSync(join(directory, "package.json"), '{ "type": "module" }');
@@ -144,7 +144,7 @@ function writeK3sFiles(directory: string): void {
 }
 
 /** Fills in placeholders as a reader would, such as the address of their node. */
-function fillIn({ replacements, text: written }: Example, mesh: TriedMesh, directory: string): string {
+export function fillIn({ replacements, text: written }: Example, mesh: TriedMesh): string {
   const { dataDirectory, nodes, password, urls } = mesh;
   const [first, second] = urls;
   const secure = first.replace("http:", "https:");
@@ -156,10 +156,10 @@ function fillIn({ replacements, text: written }: Example, mesh: TriedMesh, direc
     ...(mesh.facts ?? []),
   ];
   const common: readonly (readonly [string, string])[] = [
-    ["https://pi-a.local:8080", secure],
+    ["//pi-a.local:8080", `//${new URL(first).host}`],
+    ["//pi-b.local:8080", `//${new URL(second).host}`],
     ["http://127.0.0.1:8080", first],
     ["http://127.0.0.1:8081", second],
-    [".../api-token", join(directory, "api-token")],
     [".../pi-a/", `${dataDirectory}/`],
     ['"password":"..."', `"password":"${password}"`],
   ];

@@ -32,10 +32,11 @@ export function firstPageChunks(): Plugin {
     name === "rolldown-runtime" || groups.some((group) => group.name === name)
       ? "assets/[name]-[hash].js"
       : "assets/x-[hash].js";
+  const output = { assetFileNames: "assets/x-[hash][extname]", chunkFileNames, codeSplitting: { groups } };
   return {
     name: "first-page-chunks",
     apply: "build",
-    config: () => ({ build: { rolldownOptions: { output: { chunkFileNames, codeSplitting: { groups } } } } }),
+    config: () => ({ build: { rolldownOptions: { output } } }),
     transform: { filter: { id: CONTRACT }, handler: () => ({ moduleSideEffects: false }) },
     buildEnd() {
       start = new Set(this.getModuleInfo(ENTRY)?.importedIds).add(ENTRY);

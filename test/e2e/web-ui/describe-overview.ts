@@ -147,7 +147,7 @@ function describeNavigation(ui: () => TwoNodeUi): void {
       );
       await page.getByText("Jobs, apps, flags and locks").waitFor();
       await page.getByLabel("More in Programs").click();
-      expect(await entriesInSight(page)).toContain("Programs, Jobs, Apps, Flags, Locks, Home");
+      expect(await entriesInSight(page)).toContain("Programs, Jobs, Apps, Flags, Locks, API, Home");
     });
 
     it("keeps a page in sight while another node uses its feature", async () => {

@@ -7,12 +7,14 @@ interface Properties {
   readonly text: string;
   /** Set it to false if copying is not the main action. */
   readonly autoFocus?: boolean;
+  /** Shows every line, and scrolls long ones instead of wrapping them. */
+  readonly isCode?: boolean;
 }
 
 const COPIED_SHOWN_MS = 3000;
 
 /** Read-only text with a copy button, such as a token that is shown only once. */
-export function CopyField({ label, text, autoFocus = true }: Properties) {
+export function CopyField({ label, text, autoFocus = true, isCode = false }: Properties) {
   const field = useRef<HTMLTextAreaElement>(null);
   const [copied, setCopied] = useState(false);
   useTimeout(() => setCopied(false), copied ? COPIED_SHOWN_MS : null, [copied]);
@@ -23,7 +25,8 @@ export function CopyField({ label, text, autoFocus = true }: Properties) {
         ref={field}
         aria-label={label}
         readOnly
-        rows={rowsOf(text)}
+        rows={isCode ? text.split("\n").length : rowsOf(text)}
+        wrap={isCode ? "off" : undefined}
         value={text}
         spellcheck={false}
         onFocus={(event) => event.currentTarget.select()}

@@ -52,6 +52,7 @@ describe("the routes of all features", () => {
     ["/jobs/nightly", "Jobs", "jobs/:id", "nightly"],
     ["/new-job", "Jobs", "new-job", ""],
     ["/locks", "Locks", "locks", ""],
+    ["/api-access", "API", "api-access", ""],
     ["/flags", "Flags", "flags", ""],
   ])("%s opens %s", (path, title, route, id) => {
     expect(matchRoute(pages, path)).toMatchObject({ page: { title }, route: { path: route }, id });

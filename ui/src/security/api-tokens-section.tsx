@@ -26,7 +26,7 @@ import { DownloadButton } from "../forms/download-button.tsx";
 import { ConfirmPassword, Field, SelectField, useDraft } from "../forms/fields.tsx";
 import { CONFIRMED, type DialogCallbacks, FormDialog, PasswordDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
-import { ownUrl, query, replaceQuery } from "../route/location.ts";
+import { query, replaceQuery } from "../route/location.ts";
 import { useLoaded, useNameOf } from "../session/session-context.ts";
 import { RuleEditor } from "./roles/rule-editor.tsx";
 import { addDraft, type RuleDraft, rulesOf, ruleText } from "./roles/rules.ts";
@@ -129,7 +129,7 @@ const lifetimes = [
 ] as const;
 
 /** Creates an API token for the logged-in user, and shows it once. */
-function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
+export function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
   const client = useClient();
   const [draft, field] = useDraft({ name: "", days: "90" });
   const [limited, setLimited] = useState(false);
@@ -188,9 +188,9 @@ function CreatedDialog({ token, onClose }: { readonly token: NewApiToken; readon
       secret={token.token}
       onClose={onClose}
     >
-      <p>Programs send it with every request:</p>
       <p>
-        <code class="block">curl -H "Authorization: Bearer $TOKEN" {ownUrl}/api/v2/nodes</code>
+        Programs send it in the header <code>Authorization: Bearer TOKEN</code>. The page API, under Programs,
+        has examples.
       </p>
     </ShownOnceDialog>
   );

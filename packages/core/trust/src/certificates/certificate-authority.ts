@@ -5,6 +5,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { deriveKey, type NodeKey } from "../crypto/index.ts";
 import type { AuthorityKey } from "../keys.ts";
 import { addressFilter } from "../limits/address.ts";
+import { listsAddresses, reissueAuthorities } from "../migrations/listed-addresses.ts";
 import type { FoundedMesh } from "../statements/building/mesh.ts";
 import { readEnvelope, signStatement } from "../statements/signed-statement.ts";
 import type { Envelope, StatementOf } from "../statements/statements.ts";
@@ -157,7 +158,7 @@ function needsOrder({ certificates, members, suspectJoinTokens }: TrustView, nod
 
 /**
  * Issues CA certificates to all valid members that are waiting for one. Names that a node may not have are left out
- * and logged. A node with no permitted name keeps waiting.
+ * and logged. A node with no permitted name keeps waiting. Stored CAs that list addresses are issued again.
  *
  * @param order without one, new nodes whose join token may have leaked keep waiting
  * @throws MeshError like `Trust.publish`
@@ -166,6 +167,22 @@ export async function certifyWaiting(
   components: AuthorityComponents,
   authority: AuthorityKey,
   order?: CertifyOrder,
+): Promise<void> {
+  await answerRequests(components, authority, order);
+  const { view } = components.trust;
+  const waiting = new Set(waitingRequests(view).map(({ node }) => node));
+  const outdated = [...view.certificates.values()].filter(
+    (answer) => view.members.has(answer.node) && !waiting.has(answer.node) && listsAddresses(answer),
+  );
+  if (outdated.length === 0) return;
+  const roots = rootIssuers(view, authority, components.trust.now());
+  await reissueAuthorities(components, outdated, { authority, roots });
+}
+
+async function answerRequests(
+  components: AuthorityComponents,
+  authority: AuthorityKey,
+  order: CertifyOrder | undefined,
 ): Promise<void> {
   const { trust, logger, nodeName, reservedHostNames, sharedAddresses } = components;
   const { view } = trust;

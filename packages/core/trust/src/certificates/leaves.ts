@@ -1,4 +1,4 @@
-import { createPublicKey, type KeyObject } from "node:crypto";
+import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { newKeyPair, pemOf, type ServedLeaf } from "./certificate-files.ts";
 import {
   type CertificateNames,
@@ -20,10 +20,14 @@ export interface LeafSituation {
   readonly authorityKey: KeyObject;
 }
 
-/** Issues the leaf certificates for a new key. */
-export async function makeLeaf(situation: LeafSituation, { kind, names }: LeafContent): Promise<ServedLeaf> {
+/** Issues the leaf certificates, by default for a new key. */
+export async function makeLeaf(
+  situation: LeafSituation,
+  { kind, names }: LeafContent,
+  privateKey: KeyObject = newKeyPair().privateKey,
+): Promise<ServedLeaf> {
   const { buildCertificate } = await import("./x509-builder.ts");
-  const { privateKey, publicKey } = newKeyPair();
+  const publicKey = createPublicKey(privateKey);
   const { nodeName, nowMs, authority, authorityKey } = situation;
   const template = leafTemplate({ name: nodeName, key: publicKey, names }, nowMs);
   const bySelf = kind === "self-signed" || authority === undefined;
@@ -37,6 +41,20 @@ export async function makeLeaf(situation: LeafSituation, { kind, names }: LeafCo
   const leaf = readCertificate(buildCertificate(template, issuer));
   const namesOnly = bySelf ? undefined : buildCertificate(withoutAddresses(template), issuer);
   return { key: pemOf(privateKey), leaf, authority: bySelf ? undefined : authority, namesOnly };
+}
+
+/**
+ * The served key, if the same CA has only been certified again. The password that creates an install command can cause that,
+ * and the command pins the key.
+ */
+export function keptKey(
+  { authority }: LeafSituation,
+  { reason }: NewLeaf,
+  served: ServedLeaf | undefined,
+): KeyObject | undefined {
+  if (reason !== "other authority" || authority === undefined) return undefined;
+  const isSameIssuer = served?.authority?.parsed.publicKey.equals(authority.parsed.publicKey) === true;
+  return isSameIssuer ? createPrivateKey(served.key) : undefined;
 }
 
 export function stateOf(

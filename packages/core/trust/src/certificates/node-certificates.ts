@@ -26,7 +26,15 @@ import {
   type ServedLeaf,
 } from "./certificate-files.ts";
 import { type CertificateNames, isEmpty, isSameNames, normalNames } from "./certificate-names.ts";
-import { type LeafSituation, makeLeaf, planLeaf, renewalTimeMs, stateOf, targetOf } from "./leaves.ts";
+import {
+  keptKey,
+  type LeafSituation,
+  makeLeaf,
+  planLeaf,
+  renewalTimeMs,
+  stateOf,
+  targetOf,
+} from "./leaves.ts";
 import { isTokenAuthority } from "./profiles.ts";
 import { type CertificateFacts } from "./read-certificate.ts";
 import {
@@ -299,7 +307,7 @@ export class NodeCertificates implements Service {
     const plan = planLeaf(stateOf(situation, this.#served));
     if (plan === undefined) return;
     this.#components.logger.info({ ...plan }, "Issuing a certificate");
-    await this.#serve(await makeLeaf(situation, plan));
+    await this.#serve(await makeLeaf(situation, plan, keptKey(situation, plan, this.#served)));
   }
 
   /** Without a CA of its own, the node could only replace it with a self-signed one. */

@@ -1,5 +1,7 @@
 // BoringSSL, as in PyPI's grpcio, rejects a chain in which any certificate lists an address below a CA with constraints on addresses.
 import { X509Certificate } from "node:crypto";
+import { AsnConvert } from "@peculiar/asn1-schema";
+import { Certificate, id_ce_nameConstraints } from "@peculiar/asn1-x509";
 import { describe, expect, it, onTestFinished } from "vitest";
 import {
   type CertificateMesh,
@@ -9,11 +11,14 @@ import {
   START_MS,
   startCertified,
 } from "../testing/certificates.ts";
-import { rootIssuer, waitingRequests } from "./certificate-authority.ts";
+import { rootIssuers, waitingRequests } from "./certificate-authority.ts";
+import { normalNames } from "./certificate-names.ts";
 import { nodeExclusions } from "./exclusions.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 import { nodeAuthorityTemplate } from "./profiles.ts";
 import { readCertificate } from "./read-certificate.ts";
+import { certificatesIn, findIssuedBy } from "./root-chains.ts";
+import { startRootReplacement } from "./root-replacement.ts";
 import { buildCertificate } from "./x509-builder.ts";
 
 const ADDRESSES = ["192.168.1.20", "fd00::20"];
@@ -27,6 +32,13 @@ function keysOf(certificates: NodeCertificates): string[] {
   );
 }
 
+function constraintsOf(certificates: NodeCertificates): string | undefined {
+  const { raw } = new X509Certificate(certificates.served().authority?.pem ?? "");
+  const { extensions } = AsnConvert.parse(raw, Certificate).tbsCertificate;
+  const constraints = extensions?.find(({ extnID }) => extnID === id_ce_nameConstraints);
+  return constraints && Buffer.from(constraints.extnValue.buffer).toString("hex");
+}
+
 function expectNoAddresses(mesh: CertificateMesh, certificates: NodeCertificates): void {
   const chain = chainOf(certificates);
   expect(opensslVerify(chain, mesh.rootPem, START_MS, ["-verify_hostname", "door.local"])).toBe("OK");
@@ -35,12 +47,22 @@ function expectNoAddresses(mesh: CertificateMesh, certificates: NodeCertificates
 }
 
 /** Gives the node a CA that repeats its addresses as alternative names, as stored ones do. */
-async function listAddressesInAuthority(mesh: CertificateMesh, { certificates, node }: Certified) {
+async function listAddressesInAuthority(
+  mesh: CertificateMesh,
+  { certificates, node }: Pick<Certified, "certificates" | "node">,
+) {
   const { names, parsed } = readCertificate(certificates.served().authority?.pem ?? "");
-  const root = rootIssuer(mesh.trust.view, mesh.authorityKey);
-  const subject = { name: "door", key: parsed.publicKey, names, excluded: nodeExclusions(names, 1) };
-  const certificate = buildCertificate({ ...nodeAuthorityTemplate(subject, root), names }, root);
-  const statement = { kind: "certificate", node: node.node, requestVersion: 1, certificate } as const;
+  const subject = {
+    name: "door",
+    key: parsed.publicKey,
+    names,
+    excluded: nodeExclusions(normalNames(names), 1),
+  };
+  const [certificate = "", nextCertificate] = rootIssuers(mesh.trust.view, mesh.authorityKey, START_MS).map(
+    (root) => buildCertificate({ ...nodeAuthorityTemplate(subject, root), names }, root),
+  );
+  const issued = { certificate, ...(nextCertificate !== undefined && { nextCertificate }) };
+  const statement = { kind: "certificate", node: node.node, requestVersion: 1, ...issued } as const;
   await mesh.trust.publish([mesh.trust.sign(statement, [mesh.authorityKey])]);
   await certificates.settled();
 }
@@ -73,10 +95,65 @@ describe("the chain for clients that ask for a name", () => {
   });
 });
 
-it("keeps a stored CA that lists addresses, so that an upgrade asks for no password", async () => {
-  const mesh = await certificateMesh();
-  const door = await startCertified(mesh, "door", ADDRESSES);
-  await listAddressesInAuthority(mesh, door);
-  expect(waitingRequests(mesh.trust.view)).toEqual([]);
-  expect(door.certificates.served().leaf.names.ipAddresses).toEqual(expect.arrayContaining(ADDRESSES));
+describe("a stored CA that lists addresses", () => {
+  async function upgradedMesh(options?: Parameters<typeof certificateMesh>[1]) {
+    const mesh = await certificateMesh(START_MS, options);
+    const door = await startCertified(mesh, "door", ADDRESSES);
+    await listAddressesInAuthority(mesh, door);
+    const enterPassword = async () => {
+      await mesh.signCertificates(mesh.authorityKey);
+      await door.certificates.settled();
+    };
+    return { ...door, mesh, enterPassword };
+  }
+
+  it("stays in use, so that an upgrade asks for no password", async () => {
+    const { certificates, mesh } = await upgradedMesh();
+    expect(waitingRequests(mesh.trust.view)).toEqual([]);
+    expect(certificates.served().leaf.names.ipAddresses).toEqual(expect.arrayContaining(ADDRESSES));
+  });
+
+  it.each([
+    ["with", false],
+    ["without", true],
+  ])("is replaced at the next password, under a root %s constraints", async (_, isReleasedRoot) => {
+    const { certificates, enterPassword, mesh } = await upgradedMesh({ isReleasedRoot });
+    await enterPassword();
+    expectNoAddresses(mesh, certificates);
+  });
+
+  it("is replaced only once", async () => {
+    const { enterPassword, mesh, node } = await upgradedMesh();
+    await enterPassword();
+    const replaced = mesh.trust.view.certificates.get(node.node);
+    await enterPassword();
+    expect(mesh.trust.view.certificates.get(node.node)).toEqual(replaced);
+  });
+
+  it("keeps its constraints byte for byte", async () => {
+    const { certificates, enterPassword } = await upgradedMesh();
+    const before = constraintsOf(certificates);
+    await enterPassword();
+    expect(before).toBeDefined();
+    expect(constraintsOf(certificates)).toEqual(before);
+  });
+
+  it("is replaced without changing the key that install commands pin", async () => {
+    const { certificates, enterPassword } = await upgradedMesh();
+    const before = keysOf(certificates);
+    await enterPassword();
+    expect(keysOf(certificates)).toEqual(before);
+  });
+
+  it("is replaced under both roots while the root is being replaced", async () => {
+    const { certificates, enterPassword, mesh, node } = await upgradedMesh();
+    await startRootReplacement({ trust: mesh.trust, nodeName: () => "door" }, mesh.authorityKey);
+    await enterPassword();
+    await listAddressesInAuthority(mesh, { certificates, node });
+    await enterPassword();
+    const answer = mesh.trust.view.certificates.get(node.node);
+    const issued = answer === undefined ? [] : certificatesIn(answer);
+    for (const root of [mesh.rootPem, mesh.trust.view.rootCertificate])
+      expect(findIssuedBy(root, issued)?.parsed.subjectAltName).not.toContain("IP Address");
+  });
 });

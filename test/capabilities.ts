@@ -160,6 +160,18 @@ function streamClientsMissing(): string | undefined {
   return pythonMissing("requests_sse") ?? programMissing("curl", "curl");
 }
 
+function stockClientsMissing(): string | undefined {
+  if (findProgram("go") === undefined) return "needs Go (conda-forge's go-nocgo)";
+  if (findProgram("javac") === undefined) return "needs Java (conda-forge's openjdk)";
+  if (globSync("/usr/lib/*/libnss_wrapper.so").length === 0) return "needs Debian's libnss-wrapper";
+  return (
+    namespacesMissing() ??
+    pythonMissing("requests") ??
+    programMissing("curl", "curl") ??
+    programMissing("openssl", "openssl")
+  );
+}
+
 function wireGuardMissing(): string | undefined {
   return (
     namespacesMissing() ??
@@ -263,6 +275,7 @@ export const capabilities = {
   },
   kernel: { name: "kernel", missing: kernelMissing() },
   grpcClients: { name: "gRPC clients", missing: grpcClientsMissing() },
+  stockClients: { name: "stock TLS clients", missing: stockClientsMissing() },
   streamClients: { name: "clients of streams", missing: streamClientsMissing() },
   helm: {
     name: "helm",

@@ -1,6 +1,6 @@
 // Features: all
 import { globSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createDemoHome, greenhouseDevices, houseDevices } from "../../scripts/demo/home.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -8,7 +8,6 @@ import { type Example, examplesInSection } from "../support/examples.ts";
 import { startMesh } from "../support/meshes.ts";
 import { openApiFixtures, openApiTools, runWithTools } from "../support/openapi-tools.ts";
 import { Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import { PYTHON } from "../support/python.ts";
 import { runExamples, type TriedMesh, triedMeshOf } from "../support/run-examples.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -82,17 +81,5 @@ describe.skipIf(skipWithout(capabilities.pythonClient))("Python", () => {
     expect(
       await runWith(openApiTools, [{ ...ring, text: [ring.text, ...checks].join("\n") }]),
     ).toBeUndefined();
-  });
-
-  it.skipIf(skipWithout(capabilities.grpcClients))("runs the manual's example of gRPC", async () => {
-    const examples = examplesInSection("docs/reference/grpc.md", "Generating a client").map((example) => ({
-      ...example,
-      // The tests' .curlrc has an option that rules out -f.
-      replacements: [
-        ["curl -sf", "curl -s"],
-        ['"pi-a.local:8080"', `"localhost:${new URL(peer.url).port}"`],
-      ] as const,
-    }));
-    expect(await runWith(dirname(PYTHON), examples)).toBeUndefined();
   });
 });

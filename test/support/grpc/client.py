@@ -48,7 +48,7 @@ def main(target, login, name=None):
         importlib.import_module(".".join(path.with_suffix("").parts))
     options = [("grpc.enable_http_proxy", 0)]
     if name is not None:
-        options.append(("grpc.ssl_target_name_override", name))
+        options.append(("grpc.default_authority", name))
     with grpc.secure_channel(target, credentials(login), options, grpc.Compression.Gzip) as channel:
         for line in sys.stdin:
             try:

@@ -108,7 +108,7 @@ export async function generatePython({ directory, peer }: Omit<Target, "login">)
 /** One Python process with one channel, which compresses its requests. It takes one call at a time. */
 export function pythonClient(cleanup: Cleanup, target: Target): GrpcClient {
   const program = join(repositoryRoot, "test/support/grpc/client.py");
-  // PyPI's grpcio can verify a node only by name, so an address needs the manual's override.
+  // PyPI's grpcio can verify a node only by name, so an address needs the manual's option.
   const { address, login, peer } = target;
   const args =
     address === undefined

@@ -1,0 +1,3 @@
+module pi-controller/stock-client
+
+go 1.27

@@ -1,4 +1,4 @@
-// The procedures and problems of operations. They are assembled here, because their pages belong to many features.
+// The procedures, problems and metrics of operations. They are assembled here, because their pages belong to many features.
 import type { Feature, MeshContext } from "@pi-controller/feature";
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
@@ -7,6 +7,7 @@ import { POWER_SUBJECT } from "@pi-controller/power/contract";
 import { isGone } from "@pi-controller/procedures";
 import { HOUR_MS } from "@pi-controller/schema";
 import { DEBIAN_FAILURE_KEY, DEBIAN_UPDATE_KIND } from "@pi-controller/upgrades";
+import { collectOperationMetrics } from "./operation-metrics.ts";
 
 type Context = Pick<MeshContext, "membership" | "now" | "operations" | "roster">;
 
@@ -20,6 +21,7 @@ export function operationsFeature(context: Context): Feature {
   return {
     procedures: operationProcedures(context.operations),
     problems: { onRequest: async () => operationProblems(context) },
+    metrics: (scrape) => collectOperationMetrics(context.operations, scrape),
   };
 }
 

@@ -34,7 +34,7 @@ const components = {
     .map((definition) => ({ definition, run: unused as never })),
   relays: gatewayRelays(unused as never),
 };
-const routes = createRoutes(components, { metricsText: unused as never });
+const routes = createRoutes(components, { loadExporter: unused as never });
 const { version } = repositoryManifest();
 
 const document = publicDocument((await loadWithResources(routes, components)).map(built), version, {

@@ -99,7 +99,14 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a client on a peer's LAN"
   });
 
   it("gets only public information without credentials", async () => {
-    for (const path of ["/api/v2/nodes", "/api/v2/mesh", "/api/v2/events", "/api/v2/audit", "/metrics"]) {
+    for (const path of [
+      "/api/v2/nodes",
+      "/api/v2/mesh",
+      "/api/v2/events",
+      "/api/v2/audit",
+      "/metrics",
+      "/metrics/targets",
+    ]) {
       const { status, text } = await secure(first, path);
       expect(status, path).toBe(401);
       expect(text).not.toContain("pi-b");

@@ -384,6 +384,7 @@ describe("pictl", () => {
       "GET /api/v2/terminal-logins/{id}",
       "GET /healthz",
       "GET /metrics",
+      "GET /metrics/targets",
       "GET /readyz",
       "GET /root.crt",
       "GET /root.pem",

@@ -74,7 +74,11 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
       uploads: features.flatMap(({ uploads = [] }) => uploads),
       acceptKeyedReport: ports.acceptKeyedReport,
       relays: features.flatMap(({ relays = [] }) => relays),
-      metrics: features.flatMap(({ metrics = [] }) => metrics),
+      metrics: {
+        collectors: features.flatMap(({ metrics = [] }) => metrics),
+        members: () => core.nodes.all().filter(({ kind }) => kind === "peer"),
+        isCaughtUp: core.isCaughtUp,
+      },
       namedKinds: namedKinds({ ports, roster, security: security.useCases, trust }),
       namedFilters: namedFilters({ eventLog, ports, security: security.useCases }),
       openTunnel: ports.openTunnel,

@@ -79,6 +79,7 @@ export interface FeatureParts<Security extends CoreSecurity = CoreSecurity>
 export interface MemberCore<Security extends CoreSecurity = CoreSecurity, Ports extends CorePorts = CorePorts>
   extends CoreParts,
     Pick<MeshState, "connector" | "metrics" | "watch">,
+    Pick<StartupCatchUp, "isCaughtUp">,
     FeatureSet<Ports> {
   readonly operations: Operations;
   readonly procedures: Dispatcher;
@@ -170,6 +171,7 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
     security,
     trust,
     watch,
+    isCaughtUp: catchUp.isCaughtUp,
     registration: createRegistration(components, state, options),
     services: [...servicesInStartOrder(components, { ...state, guard }, features), ...security.early],
     lateServices: [

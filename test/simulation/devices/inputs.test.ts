@@ -4,6 +4,7 @@ import {
   deleteDevice,
   updateDevice,
 } from "@pi-controller/devices/contract";
+import { testScrape } from "@pi-controller/feature/testing";
 import { listReservations } from "@pi-controller/pins/contract";
 import { describe, expect, it } from "vitest";
 import { Home, unplugged } from "./home.ts";
@@ -184,17 +185,17 @@ describe("a sensor", () => {
     const calibration = { temperature: { scale: 1.8, offset: 32, unit: "°F" } };
     const { channels } = await home.add("soil", { ...probe("a"), calibration, intervalSeconds: 5 });
     expect(channels).toMatchObject([{ unit: "°F" }]);
-    const samples = () =>
-      home
-        .feature()
-        .metrics?.({ streamsOf: () => 0 })
-        .map(({ name, samples: [first] }) => [name, first?.value]);
-    expect(samples()).toContainEqual(["picontroller_device_value", 68]);
+    const samples = async () =>
+      (await home.feature().metrics?.(testScrape("a")))?.map(({ name, samples: [first] }) => [
+        name,
+        first?.value,
+      ]);
+    expect(await samples()).toContainEqual(["picontroller_device_value", 68]);
     for (const reader of [unplugged, async () => ({ temperature: Number.NaN }), async () => ({})]) {
       home.readers.set("a", reader);
       await home.run(10_000);
       expect(await home.state("soil")).toMatchObject({ status: "failed" });
-      expect(samples()).toEqual([["picontroller_device_up", 0]]);
+      expect(await samples()).toEqual([["picontroller_device_up", 0]]);
     }
     home.readers.delete("a");
     await home.run(5_100);

@@ -44,6 +44,8 @@ export interface Problem {
   readonly causes?: readonly string[] | undefined;
   /** Set if every node reaches this verdict from shared state. Then no other node is asked, and only one sends the alert. */
   readonly isMeshWide?: boolean | undefined;
+  /** For a mesh-wide problem: a node that also reports it as its own, and counts it in the metrics while it is up. */
+  readonly alsoReportedBy?: NodeId | undefined;
   /** Leave it out for advice, and if an event or a rule's alarm already sends an alert. */
   readonly alert?: AlertPolicy | undefined;
 }

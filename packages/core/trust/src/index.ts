@@ -23,6 +23,7 @@ export {
   readCertificate,
   readRequest,
 } from "./certificates/read-certificate.ts";
+export { privateNetworks } from "./certificates/request-review.ts";
 export { isOverlapping } from "./certificates/root-chains.ts";
 export { isConstrained } from "./certificates/root-constraints.ts";
 export { createTokenAuthority } from "./certificates/token-authority.ts";

@@ -137,6 +137,7 @@ describe("the client's security API", () => {
       "GET /api/v2/mesh",
       "GET /api/v2/openapi.json",
       "GET /metrics",
+      "GET /metrics/targets",
       "GET /api/v2/protos",
       "GET /api/v2/protos/{fileName}",
       "GET /api/v2/clients/{fileName}",

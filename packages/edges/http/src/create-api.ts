@@ -1,5 +1,5 @@
 import type { OpenTunnel } from "@pi-controller/feature";
-import type { EdgeStatistics, MetricsCollector } from "@pi-controller/feature/metrics";
+import { family } from "@pi-controller/feature/metrics";
 import { type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import { auditRequests, requireAccess } from "./access/access-middleware.ts";
@@ -9,13 +9,8 @@ import { createRequestFilter } from "./http/request-filter.ts";
 import type { LoadGrpc } from "./http2/grpc-handover.ts";
 import { type NamedFilter, type NamedKind, Names } from "./names/names.ts";
 import { type ApiOptions, settingsOf } from "./options.ts";
-import {
-  EventCounter,
-  eventStreamMetrics,
-  processMetrics,
-  RequestMetrics,
-} from "./prometheus/peer-metrics.ts";
-import { prometheusText } from "./prometheus/text.ts";
+import type { Exporter, MetricsSources } from "./prometheus/exporter.ts";
+import { EventCounter, peerMetrics, processMetrics, RequestMetrics } from "./prometheus/peer-metrics.ts";
 import { createRoutes, loadWithResources, type RouteComponents } from "./routes/create-routes.ts";
 import { built } from "./routes/deferred-route.ts";
 import { isOAuthPath, mcpRoute, noOAuth } from "./routes/mcp-route.ts";
@@ -33,8 +28,8 @@ import { uiFiles } from "./ui/ui-files.ts";
 interface ApiComponents extends RouteComponents, EdgeBasics, EventSources {
   /** Calls back when rights have changed, so that streams that are no longer allowed end at once. */
   readonly onTrustChange?: (listener: () => void) => Unsubscribe;
-  /** The features' Prometheus collectors, served at `/metrics`. */
-  readonly metrics?: readonly MetricsCollector[];
+  /** What `/metrics` serves, besides the figures of this edge. */
+  readonly metrics?: MetricsSources;
   /** Loads the gRPC edge for its first call. */
   readonly loadGrpc?: LoadGrpc | undefined;
   /** The objects whose names are accepted in place of their ids. */
@@ -50,6 +45,8 @@ export interface Api extends Service {
   inventory(): Promise<Inventory>;
 }
 
+const NO_METRICS: MetricsSources = { collectors: [], members: () => [], isCaughtUp: () => false };
+
 /** Creates a member's HTTP edge: REST, WebSockets and the web UI on one port. */
 export function createApi(components: ApiComponents, options: ApiOptions): Api {
   const {
@@ -57,7 +54,7 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
     events,
     gateway,
     logger,
-    metrics = [],
+    metrics = NO_METRICS,
     onTrustChange,
     procedures,
     random,
@@ -74,21 +71,27 @@ export function createApi(components: ApiComponents, options: ApiOptions): Api {
   const streams = streamSockets({ sources, names, clock, logger }, settings.limits);
   const requests = new RequestMetrics();
   const eventCounter = new EventCounter();
-  const statistics: EdgeStatistics = {
-    streamsOf: ({ http }) => (http === undefined ? 0 : streams.size(http.path)),
-  };
-  const metricsText = () =>
-    prometheusText([
-      ...metrics.flatMap((collect) => collect(statistics)),
-      ...requests.collect(),
-      eventCounter.collect(),
-      eventStreamMetrics(streams.size(eventSource.path)),
-      ...processMetrics(),
-    ]);
+  const edgeMetrics = () => [
+    ...requests.collect(),
+    eventCounter.collect(),
+    family(peerMetrics.eventStreams, streams.size(eventSource.path)),
+    ...processMetrics(),
+  ];
+  let exporter: Exporter | undefined;
+  async function loadExporter(): Promise<Exporter> {
+    const loaded = await import("./prometheus/exporter.ts");
+    return (exporter ??= new loaded.Exporter({
+      ...metrics,
+      collectors: [...metrics.collectors, edgeMetrics],
+      streamsOf: ({ http }) => (http === undefined ? 0 : streams.size(http.path)),
+      self: node(),
+      logger,
+    }));
+  }
   const links = new PageLinks(clock);
   const serveStream = streamServer({ ...components, streams }, oneWay);
   const routes = [
-    ...createRoutes(components, { metricsText, serveStream }),
+    ...createRoutes(components, { loadExporter, serveStream }),
     // The OpenAPI document leaves these out: MCP describes itself, links are for the web UI, and report URLs for devices.
     mcpRoute({ gateway, clock, logger, version: options.version }),
     pageLinkRoute(links),

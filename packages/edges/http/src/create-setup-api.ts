@@ -17,7 +17,7 @@ interface SetupApiComponents extends EdgeBasics {
 }
 
 /** A member's paths outside `/api` that do not belong to the UI. */
-const MEMBER_PATHS: readonly string[] = ["/mcp", "/metrics", "/root.pem", "/root.crt"];
+const MEMBER_PATHS: readonly string[] = ["/mcp", "/metrics", "/metrics/targets", "/root.pem", "/root.crt"];
 
 /** Creates the HTTP edge of an unclaimed node. It serves only the set-up routes and the UI. */
 export function createSetupApi(components: SetupApiComponents, options: ApiOptions): Omit<Api, "inventory"> {

@@ -151,8 +151,8 @@ describe("the GPIO change stream", () => {
     const first = follow(url);
     await vi.waitUntil(() => first.messages.length === 1);
     const metrics = await (await fetch(`${url}/metrics`)).text();
-    expect(metrics).toContain("picontroller_gpio_streams 1");
-    expect(metrics).toContain("picontroller_event_streams 0");
+    expect(metrics).toContain('picontroller_gpio_streams{node="pi-0"} 1');
+    expect(metrics).toContain('picontroller_event_streams{node="pi-0"} 0');
     const events = new WebSocket(`${url.replace("http", "ws")}/api/v2/events`, { headers: asUser("ada") });
     const code = await new Promise((resolve) => void events.on("close", resolve));
     expect(code).toBe(1013);

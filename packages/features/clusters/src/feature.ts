@@ -15,6 +15,7 @@ import { clustersBackupPart, isBackupServer } from "./backup-part.ts";
 import { ClusterDirectory, type ClusterMachine } from "./cluster-directory.ts";
 import { ServerAccess } from "./kube/server-access.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
+import { collectClusterMetrics } from "./metrics.ts";
 import { ownKubeNode } from "./own-kube-node.ts";
 import type { ClustersComponents, ClustersOptions, ClustersPorts } from "./ports.ts";
 import { clusterProcedures } from "./procedures.ts";
@@ -53,6 +54,7 @@ export interface Clusters
       | "backupParts"
       | "handovers"
       | "problems"
+      | "metrics"
     >
   > {
   /** This node's membership in its cluster. */
@@ -171,6 +173,7 @@ export function clustersFeature(
       current: health.findings,
       onRequest: async () => [...(await problemsInRecords(parts)), ...(await templates.findProblems())],
     },
+    metrics: (scrape) => collectClusterMetrics(parts, scrape),
     diagnose: async () => own.get() && (await import("./status/doctor-check.ts")).checkForDoctor(components),
     place() {
       const cluster = directory.clusterOf(self);

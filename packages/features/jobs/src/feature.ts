@@ -15,7 +15,7 @@ import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
 import { lazyRunner } from "./lazy-runner.ts";
 import type { manifest } from "./manifest.ts";
-import { jobMetrics, NO_JOBS } from "./metrics.ts";
+import { collectJobMetrics, NO_JOBS } from "./metrics.ts";
 import { evictionPolicyRemoval } from "./migrations/eviction-policy.ts";
 import { grantDigestOf } from "./model/definition.ts";
 import { oldCopyWatch } from "./old-copy.ts";
@@ -146,7 +146,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     ],
     conflicts: async () => (await loader.loaded?.conflicts(context.signatures)) ?? [],
     problems: jobProblemSource(context, loader, attachments.deposits),
-    metrics: () => loader.loaded?.metrics() ?? jobMetrics(NO_JOBS),
+    metrics: () => loader.loaded?.metrics() ?? collectJobMetrics(NO_JOBS),
   };
 }
 

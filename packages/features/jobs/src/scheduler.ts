@@ -28,7 +28,7 @@ import { type DatabaseSource, Sql } from "./history/sql.ts";
 import { LostJobs } from "./lost-jobs.ts";
 import { Members } from "./members.ts";
 import type { Method, Status } from "./messages.ts";
-import { jobMetrics } from "./metrics.ts";
+import { collectJobMetrics } from "./metrics.ts";
 import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
 import type { OldCopyWatch } from "./old-copy.ts";
@@ -217,7 +217,7 @@ export class Scheduler implements Service {
 
   metrics(): MetricFamily[] {
     const { self } = this.#context.nodes;
-    return jobMetrics({
+    return collectJobMetrics({
       endedRuns: this.#journal.endedRuns,
       openRuns: this.#store.jobsWithDuty("execution").flatMap(({ id }) => this.#store.openRuns(id, self)),
       standingJobs: this.standingJobs(),

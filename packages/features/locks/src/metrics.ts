@@ -1,6 +1,30 @@
-import type { MetricFamily } from "@pi-controller/feature/metrics";
+import { defineMetrics, family, type MetricFamily } from "@pi-controller/feature/metrics";
 import type { LockEngine } from "./engine.ts";
 import type { Lease } from "./locks.ts";
+
+export const lockMetrics = defineMetrics({
+  requests: {
+    name: "picontroller_lock_requests_total",
+    help: "Requests to acquire or renew a lock through the node, by result.",
+    type: "counter",
+    labels: ["operation", "result"],
+  },
+  promises: {
+    name: "picontroller_lock_promises",
+    help: "Locks that the node has promised as a voter.",
+    type: "gauge",
+  },
+  voters: {
+    name: "picontroller_lock_voters",
+    help: "Size of the set of lock voters, as the node knows it.",
+    type: "gauge",
+  },
+  epoch: {
+    name: "picontroller_lock_voter_epoch",
+    help: "Epoch of the set of lock voters, as the node knows it.",
+    type: "gauge",
+  },
+});
 
 /** Counts the requests of this peer, and reports its view of the voters. */
 export class LockMetrics {
@@ -26,24 +50,14 @@ export class LockMetrics {
 
   /** @param engine undefined while locks are unused */
   collect(engine: Pick<LockEngine, "promiseCount" | "set"> | undefined): readonly MetricFamily[] {
-    const gauge = (name: string, help: string, value = 0): MetricFamily => ({
-      name: `picontroller_lock_${name}`,
-      help,
-      type: "gauge",
-      samples: [{ value }],
-    });
+    const requests = Object.entries(this.#counts).flatMap(([operation, counts]) =>
+      Object.entries(counts).map(([result, value]) => ({ labels: { operation, result }, value })),
+    );
     return [
-      {
-        name: "picontroller_lock_requests_total",
-        help: "Requests to acquire or renew a lock through this node, by result.",
-        type: "counter",
-        samples: Object.entries(this.#counts).flatMap(([operation, counts]) =>
-          Object.entries(counts).map(([result, value]) => ({ labels: { operation, result }, value })),
-        ),
-      },
-      gauge("promises", "Locks that this node has promised as a voter.", engine?.promiseCount),
-      gauge("voters", "Size of the set of lock voters.", engine?.set?.voters.length),
-      gauge("voter_epoch", "Epoch of the set of lock voters.", engine?.set?.epoch),
+      family(lockMetrics.requests, requests),
+      family(lockMetrics.promises, engine?.promiseCount ?? 0),
+      family(lockMetrics.voters, engine?.set?.voters.length ?? 0),
+      family(lockMetrics.epoch, engine?.set?.epoch ?? 0),
     ];
   }
 }

@@ -2,12 +2,12 @@
 import type { Feature } from "@pi-controller/feature";
 import type { NodeUseCases } from "@pi-controller/roster";
 import { nodesBackupPart } from "./backup-part.ts";
-import { nodeMetrics } from "./metrics.ts";
+import { collectNodeMetrics } from "./metrics.ts";
 import { type NodeProceduresComponents, nodeProcedures } from "./procedures.ts";
 
 export { type ClockFeature, clockFeature } from "./clock.ts";
 export { type LocationFeature, locationFeature } from "./location.ts";
-export { nodeMetrics } from "./metrics.ts";
+export { collectNodeMetrics } from "./metrics.ts";
 export { type NodeProceduresComponents, nodeProcedures, type ServedNodes } from "./procedures.ts";
 export { type ReplacementFeature, replacementFeature } from "./replacement/feature.ts";
 export type { ReplacementPorts } from "./replacement/ports.ts";
@@ -19,7 +19,7 @@ export function nodesFeature(
 ): Feature {
   return {
     procedures: nodeProcedures(components),
-    metrics: () => nodeMetrics(components.nodes),
+    metrics: (scrape) => collectNodeMetrics(components.nodes.mesh(), scrape),
     backupParts: [nodesBackupPart(components.roster)],
   };
 }

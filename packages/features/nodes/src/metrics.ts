@@ -1,5 +1,10 @@
-import type { MetricFamily, MetricSample } from "@pi-controller/feature/metrics";
-import type { NodeUseCases } from "@pi-controller/roster";
+import {
+  defineMetrics,
+  family,
+  type MetricFamily,
+  type Scrape,
+  stateSamples,
+} from "@pi-controller/feature/metrics";
 import {
   type MeshView,
   type MetricsSample,
@@ -7,126 +12,128 @@ import {
   type NodeView,
 } from "@pi-controller/schema";
 
-/** Prometheus metrics of all known nodes. Stale measurements are left out. */
-export function nodeMetrics(nodes: Pick<NodeUseCases, "list" | "mesh">): readonly MetricFamily[] {
-  const views = nodes.list({ limit: Number.POSITIVE_INFINITY, sort: "name" }).items;
-  return [...nodeFamilies(views), ...sampleFamilies(views), ...meshFamilies(nodes.mesh())];
-}
+const gauge = (name: string, help: string) => ({ name, help, type: "gauge" }) as const;
 
-function nodeFamilies(views: readonly NodeView[]): MetricFamily[] {
+export const nodeMetrics = defineMetrics({
+  info: {
+    ...gauge("picontroller_node_info", "The node's id, version and board; always 1."),
+    labels: ["id", "version", "board"],
+  },
+  membership: {
+    ...gauge("picontroller_node_membership", "1 for a node's current state in the mesh."),
+    labels: ["node", "state"],
+    isMeshWide: true,
+  },
+  simulated: gauge("picontroller_node_simulated", "1 if the board, and so its measurements, are simulated."),
+  bootEpoch: gauge("picontroller_node_boot_epoch", "Increases with every start of the peer."),
+  uptime: gauge("picontroller_node_uptime_seconds", "Uptime of the machine."),
+  cpu: gauge("picontroller_node_cpu_usage_ratio", "Share of all cores in use."),
+  load: {
+    ...gauge("picontroller_node_load_average", "Load average over the number of minutes in the label."),
+    labels: ["minutes"],
+  },
+  memoryUsed: gauge("picontroller_node_memory_used_bytes", "Memory in use."),
+  memoryTotal: gauge("picontroller_node_memory_total_bytes", "Total memory of the machine."),
+  processMemory: gauge("picontroller_node_process_memory_bytes", "Resident memory of the peer."),
+  diskUsed: gauge("picontroller_node_disk_used_bytes", "Root file system in use."),
+  diskTotal: gauge("picontroller_node_disk_total_bytes", "Size of the root file system."),
+  temperature: gauge("picontroller_node_temperature_celsius", "Temperature of the processor."),
+  throttling: {
+    ...gauge("picontroller_node_throttling", "1 for each firmware flag that is set, such as underVoltage."),
+    labels: ["flag"],
+  },
+  network: {
+    name: "picontroller_node_network_bytes_total",
+    help: "Bytes received or sent over a network interface since it came up.",
+    type: "counter",
+    labels: ["interface", "direction"],
+  },
+  nodes: {
+    ...gauge("picontroller_mesh_nodes", "Number of nodes in each state."),
+    labels: ["state"],
+    isMeshWide: true,
+  },
+  partitioned: gauge(
+    "picontroller_mesh_partitioned",
+    "1 while the node cannot reach several others at once.",
+  ),
+  connections: gauge("picontroller_mesh_connections", "Open connections to other nodes."),
+  localHealth: gauge(
+    "picontroller_mesh_local_health",
+    "0 when the peer keeps up with its own probes; more when it is slow itself.",
+  ),
+  documents: {
+    ...gauge("picontroller_document_bytes", "Encoded size of the node's copy of the shared documents."),
+    labels: ["document"],
+  },
+});
+
+/** This node's own figures, and the states of all nodes. A stale measurement is left out. */
+export function collectNodeMetrics(mesh: MeshView, scrape: Scrape): MetricFamily[] {
+  const own = scrape.members.find(({ self }) => self);
+  const sample = own?.metrics.value ?? null;
+  const states = (scrape.isReporter ? scrape.members : []).flatMap(({ id, membership }) =>
+    stateSamples({ node: scrape.nodeLabel(id) }, membershipStateSchema.options, membership.state),
+  );
   return [
-    gauge("node_info", "The node's name, kind, version and board; always 1", views, (view) => [
-      {
-        labels: {
-          name: view.name,
-          kind: view.kind,
-          version: view.version ?? "",
-          board: view.board?.family ?? "",
-        },
-        value: 1,
-      },
-    ]),
-    gauge("node_simulated", "1 if the node's board, and so its metrics, are simulated", views, ({ board }) =>
-      one(board === null ? null : Number(board.simulated)),
-    ),
-    gauge("node_membership", "1 for the node's current state, as seen by this peer", views, (view) =>
-      membershipStateSchema.options.map((state) => ({
-        labels: { state },
-        value: view.membership.state === state ? 1 : 0,
-      })),
-    ),
-    gauge("node_boot_epoch", "Increases with every start of a node's peer", views, (view) =>
-      one(view.membership.bootEpoch),
-    ),
-    gauge("node_metrics_age_seconds", "Time since this peer received a node's metrics", views, (view) =>
-      one(view.metrics.ageMs === null ? null : view.metrics.ageMs / 1_000),
-    ),
+    ...(own === undefined ? [] : descriptions(own)),
+    ...(sample === null ? [] : measurements(sample)),
+    family(nodeMetrics.membership, states),
+    ...meshFigures(mesh),
   ];
 }
 
-type Figure = (sample: MetricsSample) => number | null;
-
-const plainGauges: readonly (readonly [name: string, help: string, value: Figure])[] = [
-  ["node_uptime_seconds", "Uptime of the machine", (sample) => sample.uptimeSeconds],
-  ["node_cpu_usage_ratio", "Share of all cores in use", (sample) => sample.cpuUsage],
-  ["node_memory_used_bytes", "Memory in use", (sample) => sample.memoryUsedBytes],
-  ["node_memory_total_bytes", "Total memory of the machine", (sample) => sample.memoryTotalBytes],
-  ["node_disk_used_bytes", "Root file system in use", (sample) => sample.diskUsedBytes],
-  ["node_disk_total_bytes", "Size of the root file system", (sample) => sample.diskTotalBytes],
-  ["node_temperature_celsius", "Temperature of the processor", (sample) => sample.temperatureCelsius],
-  ["node_process_memory_bytes", "Resident memory of the node's peer", (sample) => sample.processMemoryBytes],
-];
-
-function sampleFamilies(views: readonly NodeView[]): MetricFamily[] {
-  const measured = (
-    name: string,
-    help: string,
-    samplesOf: (sample: MetricsSample) => readonly MetricSample[],
-  ) => gauge(name, help, views, ({ metrics }) => (metrics.value === null ? [] : samplesOf(metrics.value)));
+function descriptions({ board, id, membership, version }: NodeView): MetricFamily[] {
+  const labels = { id, version: version ?? "", board: board?.family ?? "" };
   return [
-    ...plainGauges.map(([name, help, value]) => measured(name, help, (sample) => one(value(sample)))),
-    measured("node_load_average", "Load average over the number of minutes in the label", ({ load }) =>
+    family(nodeMetrics.info, [{ labels, value: 1 }]),
+    family(nodeMetrics.simulated, board === null ? null : Number(board.simulated)),
+    family(nodeMetrics.bootEpoch, membership.bootEpoch),
+  ];
+}
+
+function measurements(sample: MetricsSample): MetricFamily[] {
+  const { load, network, throttling, underVoltage } = sample;
+  const flags = throttling ?? (typeof underVoltage === "boolean" ? { underVoltage } : {});
+  return [
+    family(nodeMetrics.uptime, sample.uptimeSeconds),
+    family(nodeMetrics.cpu, sample.cpuUsage),
+    family(nodeMetrics.memoryUsed, sample.memoryUsedBytes),
+    family(nodeMetrics.memoryTotal, sample.memoryTotalBytes),
+    family(nodeMetrics.processMemory, sample.processMemoryBytes),
+    family(nodeMetrics.diskUsed, sample.diskUsedBytes),
+    family(nodeMetrics.diskTotal, sample.diskTotalBytes),
+    family(nodeMetrics.temperature, sample.temperatureCelsius),
+    family(
+      nodeMetrics.load,
       ["1", "5", "15"].map((minutes, at) => ({ labels: { minutes }, value: load[at] ?? 0 })),
     ),
-    measured("node_throttling", "1 for each flag of the firmware that is set", (sample) => {
-      const { throttling, underVoltage } = sample;
-      const flags = throttling ?? (typeof underVoltage === "boolean" ? { underVoltage } : {});
-      return Object.entries(flags).map(([flag, set]) => ({ labels: { flag }, value: set ? 1 : 0 }));
-    }),
-    {
-      ...measured(
-        "node_network_bytes_total",
-        "Bytes transferred over a network interface since it came up",
-        ({ network }) =>
-          network.flatMap((card) => [
-            { labels: { interface: card.name, direction: "received" }, value: card.receivedBytes },
-            { labels: { interface: card.name, direction: "sent" }, value: card.sentBytes },
-          ]),
-      ),
-      type: "counter",
-    },
+    family(
+      nodeMetrics.throttling,
+      Object.entries(flags).map(([flag, isSet]) => ({ labels: { flag }, value: Number(isSet) })),
+    ),
+    family(
+      nodeMetrics.network,
+      network.flatMap(({ name, receivedBytes, sentBytes }) => [
+        { labels: { interface: name, direction: "received" }, value: receivedBytes },
+        { labels: { interface: name, direction: "sent" }, value: sentBytes },
+      ]),
+    ),
   ];
 }
 
-function meshFamilies(mesh: MeshView): MetricFamily[] {
+function meshFigures({ connections, counts, document, localHealth, partition }: MeshView): MetricFamily[] {
   return [
     family(
-      "mesh_nodes",
-      "Number of nodes in each state, as seen by this peer",
-      Object.entries(mesh.counts).map(([state, value]) => ({ labels: { state }, value })),
+      nodeMetrics.nodes,
+      Object.entries(counts).map(([state, value]) => ({ labels: { state }, value })),
     ),
-    family("mesh_partitioned", "1 while this peer cannot reach several members at once", [
-      { value: mesh.partition === null ? 0 : 1 },
-    ]),
-    family("mesh_connections", "Open connections to other peers", [{ value: mesh.connections.length }]),
-    family(
-      "mesh_local_health",
-      "0 when this peer keeps up with its own probes; more when it is slow itself",
-      [{ value: mesh.localHealth }],
-    ),
-    family("document_bytes", "Encoded size of the shared documents", [
-      { labels: { document: "mesh" }, value: mesh.document.meshBytes },
-      { labels: { document: "nodes" }, value: mesh.document.nodeBytes },
+    family(nodeMetrics.partitioned, Number(partition !== null)),
+    family(nodeMetrics.connections, connections.length),
+    family(nodeMetrics.localHealth, localHealth),
+    family(nodeMetrics.documents, [
+      { labels: { document: "mesh" }, value: document.meshBytes },
+      { labels: { document: "nodes" }, value: document.nodeBytes },
     ]),
   ];
-}
-
-function gauge(
-  name: string,
-  help: string,
-  views: readonly NodeView[],
-  samplesOf: (view: NodeView) => readonly MetricSample[],
-): MetricFamily {
-  const samples = views.flatMap((view) =>
-    samplesOf(view).map((sample) => ({ ...sample, labels: { node: view.id, ...sample.labels } })),
-  );
-  return family(name, help, samples);
-}
-
-function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
-  return { name: `picontroller_${name}`, help, type: "gauge", samples };
-}
-
-function one(value: number | null): readonly MetricSample[] {
-  return value === null ? [] : [{ value }];
 }

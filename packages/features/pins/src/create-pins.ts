@@ -11,18 +11,19 @@ import {
   noAlarms,
   type PinHardware,
 } from "@pi-controller/hardware";
-import type { Implementation } from "@pi-controller/procedures";
+import { type Implementation, within } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
 import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
+import { KnownStops, type KnownStopsComponents } from "./mesh/known-stops.ts";
 import { clearedStopsProcedure, ownerProcedures, pinStatesProcedure } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
 import type { ReservationNames } from "./mesh/reservation-names.ts";
 import { type StopCheck, stopCheck } from "./mesh/stop-check.ts";
-import { pinMetrics } from "./metrics.ts";
+import { collectPinMetrics, pinMetrics } from "./metrics.ts";
 import type { AlarmKind, MachineTime, PinOwnerComponents } from "./owner/components.ts";
 import { createPinOwner } from "./owner/create-pin-owner.ts";
 import { OwnPins } from "./owner/own-pins.ts";
@@ -138,7 +139,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     reservationsNamed: useCases.find,
     own: pins,
     waitReason: () => check.waitReason(),
-    metrics: pinMetrics,
+    metrics: metricsCollector(shared, pins),
     problems: {
       onRequest: async () => (await import("./problems.ts")).pinProblems({ ...shared, pins }),
     },
@@ -185,6 +186,26 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       if (alarm !== undefined) pins.onAlarm(alarm.kind, alarm.on);
     },
     alarmsBefore: async () => (await pins.stoppedFor()).map((kind) => ALARM_NAMES[kind]),
+  };
+}
+
+/** After a boot, the owner may wait minutes for the network before it answers. */
+const OWNER_WITHIN_MS = 1_000;
+
+function metricsCollector(
+  components: KnownStopsComponents & Pick<PinsComponents, "clock" | "documents">,
+  pins: Pick<OwnPins, "owner">,
+): MetricsCollector {
+  const { clock, documents, network } = components;
+  return async (scrape) => {
+    const stops = new KnownStops(components);
+    const isStopped = stops.ofMesh().length + stops.ofNode(network.self).length > 0;
+    const isNeeded = scrape.wants(pinMetrics.level) && reservationsIn(documents.own, network.self).length > 0;
+    const owner = isNeeded
+      ? await within(clock, OWNER_WITHIN_MS, "Opening the pins", pins.owner())
+      : undefined;
+    const reservations = (await owner?.list(undefined, scrape.call)) ?? [];
+    return collectPinMetrics({ reservations, isStopped }, scrape);
   };
 }
 

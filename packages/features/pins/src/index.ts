@@ -3,7 +3,7 @@ export { reservationsCollection, stopsCollection } from "./collections.ts";
 export type { PinMachine } from "./create-pins.ts";
 export { type PinEvents, type PinsFeature, pinsFeature } from "./feature.ts";
 export { pinOwner } from "./mesh/owner-procedures.ts";
-export { pinMetrics } from "./metrics.ts";
+export { collectPinMetrics } from "./metrics.ts";
 export type { MachineTime } from "./owner/components.ts";
 export { createPinOwner } from "./owner/create-pin-owner.ts";
 export type { OwnedReservation, PinOwner } from "./owner/pin-owner.ts";

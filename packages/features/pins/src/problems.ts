@@ -45,7 +45,7 @@ function emergencyStops(components: Components): Problem[] {
     stopProblem(known.ofNode(node), `clear-stop ${nodes.nameOf(node)}`, {
       key: `stop ${node}`,
       title: `Emergency stop on ${nodes.nameOf(node)}`,
-      isMeshWide: node !== network.self,
+      ...(node === network.self ? { isMeshWide: false } : { isMeshWide: true, alsoReportedBy: node }),
     }),
   );
   return [...ofMesh, ...ofNodes];
@@ -54,7 +54,7 @@ function emergencyStops(components: Components): Problem[] {
 function stopProblem(
   stops: readonly EmergencyStop[],
   command: string,
-  scope: Pick<Problem, "isMeshWide" | "key" | "title">,
+  scope: Pick<Problem, "alsoReportedBy" | "isMeshWide" | "key" | "title">,
 ): Problem[] {
   if (stops.length === 0) return [];
   const isByUser = stops.some(({ cause }) => cause === "user");

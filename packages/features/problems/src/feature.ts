@@ -91,11 +91,14 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
       current: () => [...absentNodes(components), ...incidents.list()],
       onRequest: conflictProblems,
     },
-    metrics() {
-      // A scrape cannot wait, so the costly checks show in the next one.
-      void own.refresh(MINUTE_MS);
+    async metrics(scrape) {
+      await own.refresh(MINUTE_MS);
       const dismissals = context.documents.mesh.collection(dismissalsCollection);
-      return [problemCounts(own.list().filter((each) => dismissals.get(problemId(each)) === undefined))];
+      const open = own.list().filter((each) => dismissals.get(problemId(each)) === undefined);
+      const counted = open.filter(
+        ({ alsoReportedBy: node }) => node === undefined || !context.nodes.isAlive(node),
+      );
+      return [problemCounts(counted, scrape)];
     },
     findings: {
       current: () => own.findings(),

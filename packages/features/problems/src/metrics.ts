@@ -1,19 +1,26 @@
-import type { MetricFamily } from "@pi-controller/feature/metrics";
+import { defineMetrics, family, type MetricFamily, type Scrape } from "@pi-controller/feature/metrics";
 import type { Problem } from "@pi-controller/feature/problems";
 import { SEVERITIES } from "./contract/index.ts";
 
-/** Counts one node's problems. Asking the others at each scrape would grow with the square of the mesh. */
-export function problemCounts(problems: readonly Problem[]): MetricFamily {
-  const byScope = Map.groupBy(problems, ({ isMeshWide }) => (isMeshWide ? "mesh" : "node"));
-  return {
+export const problemMetrics = defineMetrics({
+  problems: {
     name: "picontroller_problems",
-    help: "Problems that nobody has dismissed: this node's own, and those that every node of the mesh sees.",
+    help: "Problems that nobody has dismissed. The scope node has a node's own; the scope mesh has no node, and comes from the reporter.",
     type: "gauge",
-    samples: (["node", "mesh"] as const).flatMap((scope) =>
-      SEVERITIES.map((severity) => ({
-        labels: { scope, severity },
-        value: byScope.get(scope)?.filter((each) => each.severity === severity).length ?? 0,
-      })),
-    ),
+    labels: ["node", "scope", "severity"],
+  },
+});
+
+/** Counts one node's problems. Asking the others at each scrape would grow with the square of the mesh. */
+export function problemCounts(problems: readonly Problem[], scrape: Scrape): MetricFamily {
+  const count = (scope: "node" | "mesh", node: string) => {
+    const inScope = problems.filter(({ isMeshWide = false }) => isMeshWide === (scope === "mesh"));
+    return SEVERITIES.map((severity) => ({
+      labels: { node, scope, severity },
+      value: inScope.filter((each) => each.severity === severity).length,
+    }));
   };
+  // Prometheus treats an empty label as absent.
+  const ofMesh = scrape.isReporter ? count("mesh", "") : [];
+  return family(problemMetrics.problems, [...count("node", scrape.nodeLabel(scrape.self)), ...ofMesh]);
 }

@@ -5,7 +5,7 @@ import {
   type Problem,
   type ProblemSource,
 } from "@pi-controller/feature/problems";
-import { TestMesh } from "@pi-controller/feature/testing";
+import { TestMesh, testScrape } from "@pi-controller/feature/testing";
 import { announcementsCollection } from "@pi-controller/roster";
 import { Emitter } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent, MINUTE_MS, PROTOCOL } from "@pi-controller/schema";
@@ -234,11 +234,34 @@ describe("a dismissed problem", () => {
   it("is not counted in the metrics", async () => {
     const { found, mesh } = await dismissed();
     found["b"]?.push(problem("trip", { severity: "critical" }));
-    const [family] = mesh.peer("b").features.problems.metrics?.({ streamsOf: () => 0 }) ?? [];
-    expect(family?.samples.filter(({ value }) => value > 0)).toEqual([
-      { labels: { scope: "node", severity: "critical" }, value: 1 },
-    ]);
+    expect(await countsAt(mesh, "b")).toEqual(["node critical 1"]);
   });
+});
+
+async function countsAt(
+  mesh: Awaited<ReturnType<typeof threeNodes>>["mesh"],
+  name: string,
+  isReporter = true,
+): Promise<string[]> {
+  const { metrics } = mesh.peer(name).features.problems;
+  const [family] = await mesh.run(
+    Promise.resolve(metrics?.(testScrape(mesh.node(name).id, { isReporter })) ?? []),
+  );
+  const counts = family?.samples.filter(({ value }) => value > 0) ?? [];
+  return counts.map(({ labels, value }) => `${labels?.["scope"]} ${labels?.["severity"]} ${value}`);
+}
+
+it("counts a mesh-wide problem only at the reporter", async () => {
+  const { found, mesh } = await threeNodes();
+  for (const name of "ab") found[name] = [problem("backup", { severity: "warning", isMeshWide: true })];
+  expect(await countsAt(mesh, "a")).toEqual(["mesh warning 1"]);
+  expect(await countsAt(mesh, "b", false)).toEqual([]);
+});
+
+it("leaves the counting of a mesh-wide problem to the live node that also reports it", async () => {
+  const { found, mesh } = await threeNodes();
+  found["a"] = [problem("stop", { isMeshWide: true, alsoReportedBy: mesh.node("b").id })];
+  expect(await countsAt(mesh, "a")).toEqual([]);
 });
 
 it("refuses to dismiss by a key that no problem has, or that several have", async () => {

@@ -6,4 +6,5 @@ export { TEST_PASSWORD } from "./test-machine.ts";
 export { type CallOptions, type NodeOptions, TestMesh, type TestMeshOptions } from "./test-mesh.ts";
 export type { TestNode } from "./test-node.ts";
 export type { PeerParts, StartOptions, TestPeer } from "./test-peer.ts";
+export { testScrape } from "./test-scrape.ts";
 export { TestSignatures } from "./test-signatures.ts";

@@ -1,6 +1,46 @@
 import { manifests } from "@pi-controller/catalog/manifests";
-import type { MetricFamily, MetricSample } from "@pi-controller/feature/metrics";
+import { defineMetrics, family, type MetricFamily, type MetricSample } from "@pi-controller/feature/metrics";
 import { eventTypesOf } from "@pi-controller/schema";
+
+export const peerMetrics = defineMetrics({
+  reporter: {
+    name: "picontroller_mesh_reporter",
+    help: "1 on the node that serves the mesh-wide metrics.",
+    type: "gauge",
+  },
+  failures: {
+    name: "picontroller_scrape_failed_collectors",
+    help: "Features whose metrics are missing from this scrape. The node's log says why.",
+    type: "gauge",
+  },
+  requests: {
+    name: "picontroller_http_requests_total",
+    help: "HTTP requests handled.",
+    type: "counter",
+    labels: ["method", "route", "status"],
+  },
+  durations: {
+    name: "picontroller_http_request_duration_seconds",
+    help: "Time from receiving a request's headers to sending the response.",
+    type: "histogram",
+    labels: ["method", "route"],
+  },
+  events: {
+    name: "picontroller_events_total",
+    help: "Events added to the node's log since its peer started, including those of other nodes.",
+    type: "counter",
+    labels: ["type"],
+  },
+  eventStreams: {
+    name: "picontroller_event_streams",
+    help: "Clients that are watching events.",
+    type: "gauge",
+  },
+  cpu: { name: "process_cpu_seconds_total", help: "Processor time that the peer has used.", type: "counter" },
+  memory: { name: "process_resident_memory_bytes", help: "Resident memory of the peer.", type: "gauge" },
+  heap: { name: "nodejs_heap_used_bytes", help: "JavaScript heap in use.", type: "gauge" },
+  uptime: { name: "process_uptime_seconds", help: "Time since the peer started.", type: "gauge" },
+});
 
 /** Upper bounds in seconds: from a cached answer on a fast machine to a join that has to dial. */
 const BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10] as const;
@@ -17,7 +57,10 @@ interface Durations {
 /** Counts requests. Labels are routes instead of paths, which keeps their number small. */
 export class RequestMetrics {
   readonly #durations = new Map<string, Durations>();
-  readonly #statuses = new Map<string, { readonly labels: Record<string, string>; value: number }>();
+  readonly #statuses = new Map<
+    string,
+    { readonly labels: Record<"method" | "route" | "status", string>; value: number }
+  >();
 
   /** @param request.route a route's path pattern, or the kind of request; never text from the client */
   record(request: { method: string; route: string; status: number; durationMs: number }): void {
@@ -45,18 +88,8 @@ export class RequestMetrics {
 
   collect(): readonly MetricFamily[] {
     return [
-      {
-        name: "picontroller_http_requests_total",
-        help: "HTTP requests handled",
-        type: "counter",
-        samples: [...this.#statuses.values()],
-      },
-      {
-        name: "picontroller_http_request_duration_seconds",
-        help: "Time from receiving a request's headers to sending the response",
-        type: "histogram",
-        samples: [...this.#durations.values()].flatMap(histogramSamples),
-      },
+      family(peerMetrics.requests, [...this.#statuses.values()]),
+      family(peerMetrics.durations, [...this.#durations.values()].flatMap(histogramSamples)),
     ];
   }
 }
@@ -86,18 +119,9 @@ export class EventCounter {
   }
 
   collect(): MetricFamily {
-    return {
-      name: "picontroller_events_total",
-      help: "Events added to this peer's log since it started",
-      type: "counter",
-      samples: [...this.#counts].map(([type, value]) => ({ labels: { type }, value })),
-    };
+    const samples = [...this.#counts].map(([type, value]) => ({ labels: { type }, value }));
+    return family(peerMetrics.events, samples);
   }
-}
-
-/** @param clients the number of open event streams */
-export function eventStreamMetrics(clients: number): MetricFamily {
-  return family("picontroller_event_streams", "gauge", "Clients that are watching events", clients);
 }
 
 /** Metrics of this process, under the names that Prometheus' client libraries use. */
@@ -105,13 +129,9 @@ export function processMetrics(): readonly MetricFamily[] {
   const { user, system } = process.cpuUsage();
   const memory = process.memoryUsage();
   return [
-    family("process_cpu_seconds_total", "counter", "Processor time used", (user + system) / 1e6),
-    family("process_resident_memory_bytes", "gauge", "Resident memory", memory.rss),
-    family("nodejs_heap_used_bytes", "gauge", "JavaScript heap in use", memory.heapUsed),
-    family("process_uptime_seconds", "gauge", "Process uptime", process.uptime()),
+    family(peerMetrics.cpu, (user + system) / 1e6),
+    family(peerMetrics.memory, memory.rss),
+    family(peerMetrics.heap, memory.heapUsed),
+    family(peerMetrics.uptime, process.uptime()),
   ];
-}
-
-function family(name: string, type: "counter" | "gauge", help: string, value: number): MetricFamily {
-  return { name, type, help, samples: [{ value }] };
 }

@@ -6,9 +6,11 @@ export function prometheusText(families: readonly MetricFamily[]): string {
   for (const { name, help, type, samples } of families) {
     if (samples.length === 0) continue;
     lines.push(`# HELP ${name} ${escaped(help, /[\\\n]/g)}`, `# TYPE ${name} ${type}`);
-    for (const { labels = {}, value, suffix = "" } of samples) {
-      lines.push(`${name}${suffix}${labelText(labels)} ${numberText(value)}`);
-    }
+    // Prometheus rejects a repeated series, which two holders of one bus would produce.
+    const values = new Map(
+      samples.map(({ labels = {}, suffix = "", value }) => [`${name}${suffix}${labelText(labels)}`, value]),
+    );
+    for (const [series, value] of values) lines.push(`${series} ${numberText(value)}`);
   }
   return `${lines.join("\n")}\n`;
 }

@@ -20,6 +20,7 @@ import {
 } from "./enrolment-routes.ts";
 import { downloadRoute, uploadRoute } from "./file-routes.ts";
 import { invitationRoutes } from "./invitation-routes.ts";
+import { type LoadExporter, metricsRoutes } from "./metrics-routes.ts";
 import { certificateRoutes, healthAccess, healthRoutes, peerRoutes } from "./peer-routes.ts";
 import { procedureRoutes } from "./procedure-routes.ts";
 import { protoRoutes } from "./proto-routes.ts";
@@ -54,7 +55,7 @@ export interface RouteComponents {
 }
 
 interface RouteOptions {
-  readonly metricsText: () => string;
+  readonly loadExporter: LoadExporter;
   /** Left out if the routes are only described. */
   readonly serveStream?: ServeStream;
 }
@@ -73,7 +74,8 @@ export function createRoutes(components: RouteComponents, options: RouteOptions)
     // Before those of procedures, where /pins/{id} would match /pins/changes.
     ...streamRoutes(procedures.definitions, options.serveStream ?? notServed),
     ...procedureRoutes(procedures, gateway),
-    ...peerRoutes({ metricsText: options.metricsText, openApi }),
+    ...peerRoutes(openApi),
+    ...metricsRoutes(options.loadExporter, gateway),
     ...protoRoutes(components.protoFiles ?? (async () => ({}))),
     clientRoute(components.readClient),
     ...healthRoutes(health, maySeeChecks),

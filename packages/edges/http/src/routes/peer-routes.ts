@@ -8,14 +8,8 @@ import { REPORT_PREFIX } from "../http/http-redirect.ts";
 import { methodNotAllowed } from "../http/problem.ts";
 import { type Route, type RouteAnswer, route } from "./route.ts";
 
-interface Components {
-  /** Prometheus' text format. */
-  readonly metricsText: () => string;
-  /** Reads the OpenAPI document of /api/v2. */
-  readonly openApi: () => Promise<unknown>;
-}
-
-export function peerRoutes({ metricsText, openApi }: Components): readonly Route[] {
+/** @param openApi reads the OpenAPI document of /api/v2 */
+export function peerRoutes(openApi: () => Promise<unknown>): readonly Route[] {
   return [
     route({
       method: "GET",
@@ -28,18 +22,6 @@ export function peerRoutes({ metricsText, openApi }: Components): readonly Route
         200: { description: "An OpenAPI 3.1 document", body: z.looseObject({ openapi: z.string() }) },
       },
       handle: async () => ({ status: 200, body: await openApi() }),
-    }),
-    route({
-      method: "GET",
-      path: "/metrics",
-      operationId: "getPrometheusMetrics",
-      access: { verb: "get", resource: "metrics" },
-      tag: "peer",
-      summary: "Get the Prometheus metrics of all nodes and of this process",
-      answers: {
-        200: { description: "Text format 0.0.4", body: "text/plain; version=0.0.4; charset=utf-8" },
-      },
-      handle: () => ({ status: 200, body: metricsText() }),
     }),
   ];
 }

@@ -9,7 +9,8 @@ import { routeRequests } from "./route-requests.ts";
 
 /** The actual route table that a member serves. */
 export function memberRoutes(): readonly Route[] {
-  return createRoutes(memoryComponents(), { metricsText: () => "" }).map(built);
+  const exporter = { scrape: async () => "", targets: () => [] };
+  return createRoutes(memoryComponents(), { loadExporter: async () => exporter }).map(built);
 }
 
 /** Describes those routes, including the internal ones, without the notes that the build takes from the sources. */

@@ -34,6 +34,7 @@ export const routeRequests: Readonly<Record<string, RouteRequest>> = {
   "GET /healthz": { path: "/healthz" },
   "GET /readyz": { path: "/readyz" },
   "GET /metrics": { path: "/metrics" },
+  "GET /metrics/targets": { path: "/metrics/targets" },
   "GET /api/v2/session": { path: "/api/v2/session" },
   "POST /api/v2/session": { path: "/api/v2/session", body: { userName: "ada", password: PASSWORD } },
   "DELETE /api/v2/session": { path: "/api/v2/session" },

@@ -1,7 +1,7 @@
 import { Gateway, type GatewayLimits } from "@pi-controller/access";
-import { nodeMetrics } from "@pi-controller/nodes";
+import { collectNodeMetrics } from "@pi-controller/nodes";
 import { MemoryNodes } from "@pi-controller/nodes/testing";
-import { type GpioUseCases, pinMetrics } from "@pi-controller/pins";
+import { collectPinMetrics, type GpioUseCases } from "@pi-controller/pins";
 import { MemoryGpio } from "@pi-controller/pins/testing";
 import type { Implementation, Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
@@ -22,6 +22,7 @@ import { type Api, createApi } from "../create-api.ts";
 import { createSetupApi } from "../create-setup-api.ts";
 import type { SecureContextSource } from "../http/tls.ts";
 import type { ApiOptions } from "../options.ts";
+import type { MetricsSources } from "../prometheus/exporter.ts";
 import { memorySetup } from "./memory-acts.ts";
 import { MemoryEvents } from "./memory-events.ts";
 import { memoryIdentity } from "./memory-identity.ts";
@@ -59,6 +60,7 @@ interface Setting extends Partial<ApiOptions> {
   readonly downloads?: readonly DownloadImplementation[];
   readonly uploads?: readonly UploadImplementation[];
   readonly relays?: readonly RelayImplementation[];
+  readonly metrics?: Partial<MetricsSources>;
   /** Added to the procedures that every test has. */
   readonly more?: readonly Implementation[];
 }
@@ -79,6 +81,7 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
     uploads = [],
     relays = [],
     more = [],
+    metrics,
     ...options
   } = setting;
   const nodes = new MemoryNodes(nodeCount);
@@ -93,7 +96,15 @@ export async function startApi(setting: Setting = {}): Promise<TestApi> {
   const gateway = new Gateway({ security, procedures, clock }, options.limits);
   const api: Api = createApi(
     {
-      metrics: [() => nodeMetrics(nodes), pinMetrics],
+      metrics: {
+        collectors: [
+          (scrape) => collectNodeMetrics(nodes.mesh(), scrape),
+          (scrape) => collectPinMetrics({ reservations: [], isStopped: false }, scrape),
+        ],
+        members: () => nodes.list({ limit: nodeCount, sort: "name" }).items,
+        isCaughtUp: () => true,
+        ...metrics,
+      },
       events,
       pinEvents: pinEvents.subscribe,
       health,

@@ -1,6 +1,29 @@
-import type { MetricFamily, MetricSample } from "@pi-controller/feature/metrics";
+import { defineMetrics, family, type MetricFamily, type MetricSample } from "@pi-controller/feature/metrics";
 import { RecentMap } from "@pi-controller/runtime";
 import { type CallFigures, figuresKey, LATENCY_BOUNDS_MS, MAX_FUNCTIONS, noCalls } from "./call-figures.ts";
+
+const labels = ["cluster", "deployment", "function"] as const;
+
+export const callMetrics = defineMetrics({
+  requests: {
+    name: "picontroller_function_requests_total",
+    help: "Calls that the node passed to a function.",
+    type: "counter",
+    labels,
+  },
+  errors: {
+    name: "picontroller_function_errors_total",
+    help: "Calls that found no capacity, got no response, or got a 5xx status.",
+    type: "counter",
+    labels,
+  },
+  durations: {
+    name: "picontroller_function_duration_seconds",
+    help: "Duration of calls, including the wait for a free replica.",
+    type: "histogram",
+    labels,
+  },
+});
 
 export interface MeasuredCall extends Pick<CallFigures, "deployment" | "function"> {
   readonly latencyMs: number;
@@ -37,25 +60,12 @@ export class CallMeter {
           labels: { cluster, deployment: figures.deployment, function: figures.function, ...sample.labels },
         })),
       );
+    const requests = samples((figures) => [{ value: figures.requests }]);
+    const errors = samples((figures) => [{ value: figures.errors }]);
     return [
-      {
-        name: "picontroller_function_requests_total",
-        help: "Calls that this node passed to a function",
-        type: "counter",
-        samples: samples(({ requests }) => [{ value: requests }]),
-      },
-      {
-        name: "picontroller_function_errors_total",
-        help: "Calls that found no capacity, got no response, or got a 5xx status",
-        type: "counter",
-        samples: samples(({ errors }) => [{ value: errors }]),
-      },
-      {
-        name: "picontroller_function_duration_seconds",
-        help: "Duration of calls, including the wait for a free replica",
-        type: "histogram",
-        samples: samples(histogramOf),
-      },
+      family(callMetrics.requests, requests),
+      family(callMetrics.errors, errors),
+      family(callMetrics.durations, samples(histogramOf)),
     ];
   }
 }

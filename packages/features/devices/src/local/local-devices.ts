@@ -31,7 +31,7 @@ import { Definitions, definitionsFormat } from "./definitions.ts";
 import { DeviceEditor } from "./device-editor.ts";
 import { DeviceEvents } from "./device-events.ts";
 import { loadCodeFor } from "./lazy-code.ts";
-import { deviceMetrics } from "./metrics.ts";
+import { collectDeviceMetrics } from "./metrics.ts";
 import { devicesIn, isOutdated, missingDevices, protectionsIn } from "./old-card.ts";
 import { Interlocks } from "./output/interlocks.ts";
 import type { DeviceProtection } from "./protection/device-protection.ts";
@@ -227,7 +227,7 @@ export class LocalDevices implements Service {
   }
 
   metrics(): MetricFamily[] {
-    return deviceMetrics(this.#active().map((record) => this.#owned(record)));
+    return collectDeviceMetrics(this.#active().map((record) => this.#owned(record)));
   }
 
   /** Publishes the readings at once if the node has a counter. Never rejects. */

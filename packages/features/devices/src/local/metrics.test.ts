@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { recordOf } from "../testing/samples.ts";
-import { deviceMetrics } from "./metrics.ts";
+import { collectDeviceMetrics } from "./metrics.ts";
 
 const channels = [
   { name: "count", type: "total", unit: "L", decimals: 0 },
@@ -13,11 +13,14 @@ const family = (name: string, type: string, value: number, more = {}) => ({
   name: `picontroller_device_${name}`,
   help: expect.stringMatching(/\.$/),
   type,
+  labels: Object.keys({ ...labels, ...more }),
   samples: [{ labels: { ...labels, ...more }, value }],
 });
 
 it("exports totals as counters, and other channels as gauges", () => {
-  expect(deviceMetrics([{ record, state: { status: "ok", values: { count: 7, rate: 2 }, at } }])).toEqual([
+  expect(
+    collectDeviceMetrics([{ record, state: { status: "ok", values: { count: 7, rate: 2 }, at } }]),
+  ).toEqual([
     family("value", "gauge", 2, { channel: "rate", unit: "L/min" }),
     family("counted_total", "counter", 7, { channel: "count", unit: "L" }),
     family("up", "gauge", 1),
@@ -26,7 +29,7 @@ it("exports totals as counters, and other channels as gauges", () => {
 });
 
 it("exports nothing but the status of a failed device", () => {
-  expect(deviceMetrics([{ record, state: { status: "failed", values: {}, at } }])).toEqual([
+  expect(collectDeviceMetrics([{ record, state: { status: "failed", values: {}, at } }])).toEqual([
     family("up", "gauge", 0),
   ]);
 });

@@ -1,4 +1,4 @@
-// Generates the manual's reference pages, the JSON Schemas for editors, the Kubernetes definitions and the client's routes and types.
+// Generates the manual's reference pages, the Grafana dashboard, the JSON Schemas for editors, the Kubernetes definitions and the client's routes and types.
 // With `--check`, it only reports whether they are up to date.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -7,10 +7,12 @@ import { buildApiSchemasPage } from "./build-ui.ts";
 import { repositoryRoot } from "./processes.ts";
 import { commandsPage } from "./reference/commands.ts";
 import { customResourceFiles } from "./reference/custom-resources.ts";
+import { dashboardFile } from "./reference/dashboard.ts";
 import { errorsPage } from "./reference/errors.ts";
 import { eventsPage } from "./reference/events.ts";
 import { fileFormatsPage, schemaFiles } from "./reference/file-formats.ts";
 import { limitsPage } from "./reference/limits.ts";
+import { metricsPage } from "./reference/metrics.ts";
 import { rightsPage } from "./reference/rights.ts";
 import { routeTable } from "./reference/route-table.ts";
 import { routesPage } from "./reference/routes.ts";
@@ -21,12 +23,14 @@ await buildApiSchemasPage();
 const openApi = await loadPublicDocument();
 
 const files: Readonly<Record<string, string>> = {
+  "docs/monitoring/dashboard.json": dashboardFile(),
   "docs/reference/all-settings.md": settingsPage(),
   "docs/reference/commands.md": commandsPage(),
   "docs/reference/errors.md": errorsPage(),
   "docs/reference/events.md": eventsPage(),
   "docs/reference/file-formats.md": fileFormatsPage(),
   "docs/reference/limits.md": limitsPage(),
+  "docs/reference/metrics.md": metricsPage(),
   "docs/reference/rights.md": rightsPage(),
   "docs/reference/routes.md": routesPage(openApi),
   "packages/client/src/generated/resources.ts": sdkResources(),

@@ -338,9 +338,11 @@ export const capabilities = {
   nomad: { name: "Nomad", missing: findProgram("nomad") ? undefined : "needs nomad (conda-forge's nomad)" },
   prometheus: {
     name: "Prometheus",
-    missing:
-      programMissing("prometheus", "prometheus") ??
-      programMissing("prometheus-node-exporter", "prometheus-node-exporter"),
+    missing: programMissing("prometheus", "prometheus") ?? programMissing("promtool", "prometheus"),
+  },
+  nodeExporter: {
+    name: "Prometheus' node exporter",
+    missing: programMissing("prometheus-node-exporter", "prometheus-node-exporter"),
   },
   porcupine: { name: "Porcupine", missing: porcupineMissing() },
   systemd: {

@@ -46,6 +46,7 @@ function configure(config: UserConfig): void {
     },
   });
   config.addPassthroughCopy({
+    "docs/monitoring": "monitoring",
     "docs/pictures": "pictures",
     "docs/schemas": "schemas",
     "ui/public/icon.svg": "icon.svg",

@@ -29,7 +29,9 @@ describe("the manual", () => {
       html: renderPage(file, read(file)),
     }));
     const targets = new Set([
-      ...globSync("{pictures,schemas}/*", { cwd: join(root, "docs") }).map((path) => site.href + path),
+      ...globSync("{monitoring,pictures,schemas}/*", { cwd: join(root, "docs") }).map(
+        (path) => site.href + path,
+      ),
       ...pages.map(({ url }) => url.href),
       ...pages.flatMap(({ html, url }) => valuesOf("id", html).map((id) => new URL(`#${id}`, url).href)),
     ]);

@@ -52,7 +52,10 @@ export function benchmarkNeeds(flags: readonly string[]): ReadonlyMap<string, Ne
         ],
       },
     ],
-    ["wear", { required: [capabilities.loopDisks], optional: [capabilities.prometheus] }],
+    [
+      "wear",
+      { required: [capabilities.loopDisks], optional: [capabilities.prometheus, capabilities.nodeExporter] },
+    ],
     ["zero", { required: [capabilities.machines, capabilities.browser] }],
   ]);
 }

@@ -98,7 +98,7 @@ async function watchIdle(watched: readonly LoopDisk[]): Promise<number[]> {
 
 try {
   mkdirSync(join(scratch, "others"));
-  const hasRival = capabilities.prometheus.missing === undefined;
+  const hasRival = (capabilities.prometheus.missing ?? capabilities.nodeExporter.missing) === undefined;
   if (!hasRival) console.log(`Without a rival: apt install ${Object.values(RIVAL).join(" ")}`);
   const own = makeDisk("peer");
   if (hasRival) await startRival(makeDisk("rival"));

@@ -32,7 +32,9 @@ export function firstPageChunks(): Plugin {
     name === "rolldown-runtime" || groups.some((group) => group.name === name)
       ? "assets/[name]-[hash].js"
       : "assets/x-[hash].js";
-  const output = { assetFileNames: "assets/x-[hash][extname]", chunkFileNames, codeSplitting: { groups } };
+  const assetFileNames = ({ names }: { readonly names: readonly string[] }): string =>
+    names.includes("page.css") ? "assets/page-[hash].css" : "assets/x-[hash][extname]";
+  const output = { assetFileNames, chunkFileNames, codeSplitting: { groups } };
   return {
     name: "first-page-chunks",
     apply: "build",

@@ -55,26 +55,32 @@ it.each(["outward", "return"])(
   },
 );
 
-it("returns to the direct link once that has worked for a while", async () => {
-  const { mesh, members, origin, target, cut, way, waysFor } = await startMesh();
+/** Cuts the direct link for 20 s. @returns the ways of the requests meanwhile */
+async function cutOnce({ members, origin, target, cut, waysFor }: Awaited<ReturnType<typeof startMesh>>) {
   const heal = cut(origin, target);
-  await waysFor(MINUTE_MS);
+  const ways = await waysFor(20_000);
   heal();
   await members.connect(origin, target);
-  expect(await way()).toBe("relayed");
-  await mesh.passTime(STABLE_MS);
-  expect(await way()).toBe("direct");
+  return ways;
+}
+
+it("returns to the direct link at once after a single cut", async () => {
+  const started = await startMesh();
+  await cutOnce(started);
+  expect(await started.way()).toBe("direct");
 });
 
-it("stays on the relay while the direct link flaps", async () => {
-  const { members, origin, target, cut, waysFor } = await startMesh();
+it("stays on the relay while the direct link flaps, until it has worked for a while", async () => {
+  const started = await startMesh();
+  const { mesh, way, waysFor } = started;
+  await cutOnce(started);
+  await way();
   for (let flap = 0; flap < 5; flap++) {
-    const heal = cut(origin, target);
-    expect(await waysFor(20_000)).toEqual(new Set(["relayed"]));
-    heal();
-    await members.connect(origin, target);
+    expect(await cutOnce(started)).toEqual(new Set(["relayed"]));
     expect(await waysFor(15_000)).toEqual(new Set(["relayed"]));
   }
+  await mesh.passTime(STABLE_MS);
+  expect(await way()).toBe("direct");
 });
 
 it("counts both connections of a route as used at both of their ends, and no other", async () => {

@@ -5,7 +5,10 @@ import type { RelayComponents } from "./ports.ts";
 import type { Route } from "./route.ts";
 import { searchRoute } from "./route-search.ts";
 
-/** How long a direct link must work before requests return to it. One that flaps would fail them at every cut. */
+/**
+ * A link flaps if it fails again within this time. It must then work for as long before requests return to it, or it would fail
+ * them at every cut. They return to any other link at once, since a relay is one more node that can fail.
+ */
 export const STABLE_MS = 30_000;
 const SEARCH_BACKOFF = { initialMs: 1_000, maximumMs: 30_000, jitterFraction: 0.2 } as const;
 const MAX_SEARCHES_AT_A_TIME = 8;
@@ -19,12 +22,15 @@ interface Detour {
   nextSearchMs: number;
   /** When the direct link was last known to be down. */
   downMs: number;
+  readonly isFlapping: boolean;
 }
 
 /** Keeps a route to each member that cannot be reached directly. It has no timer: requests drive it. */
 export class Router {
   readonly #components: RelayComponents;
   readonly #detours = new RecentMap<NodeId, Detour>(MAX_DETOURS);
+  /** When requests last returned from a relay to the direct link. */
+  readonly #returnedMs = new RecentMap<NodeId, number>(MAX_DETOURS);
   readonly #queues = Array.from({ length: MAX_SEARCHES_AT_A_TIME }, () => new SerialQueue());
   #searches = 0;
   #lastRelay: NodeId | undefined;
@@ -44,7 +50,7 @@ export class Router {
     const detour = this.#detours.get(peer);
     if (detour === undefined) return undefined;
     if (!isLinked(peer)) detour.downMs = clock.monotonic();
-    const isOver = clock.monotonic() - detour.downMs >= STABLE_MS;
+    const isOver = detour.isFlapping ? clock.monotonic() - detour.downMs >= STABLE_MS : isLinked(peer);
     if (isOver || !gater.allows(peer) || !isPresent(members.stateOf(peer))) this.#forget(peer);
     else if (detour.route?.isUsable) return detour.route;
     return undefined;
@@ -64,7 +70,13 @@ export class Router {
   /** Finds a route. Concurrent calls share a search, and after a failed one, none runs for a while. Never rejects. */
   async find(peer: NodeId): Promise<Route | undefined> {
     const nowMs = this.#components.clock.monotonic();
-    const detour = this.#detours.get(peer) ?? { failedSearches: 0, nextSearchMs: 0, downMs: nowMs };
+    const isFlapping = nowMs - (this.#returnedMs.get(peer) ?? Number.NEGATIVE_INFINITY) < STABLE_MS;
+    const detour = this.#detours.get(peer) ?? {
+      failedSearches: 0,
+      nextSearchMs: 0,
+      downMs: nowMs,
+      isFlapping,
+    };
     this.#detours.set(peer, detour);
     if (detour.route?.isUsable) return detour.route;
     if (nowMs < detour.nextSearchMs) return undefined;
@@ -75,8 +87,11 @@ export class Router {
   }
 
   #forget(peer: NodeId): void {
-    const { isLinked, logger } = this.#components;
-    if (this.hasRelayed(peer) && isLinked(peer)) logger.info({ peer }, "Reaching a peer directly again");
+    const { clock, isLinked, logger } = this.#components;
+    if (this.hasRelayed(peer) && isLinked(peer)) {
+      this.#returnedMs.set(peer, clock.monotonic());
+      logger.info({ peer }, "Reaching a peer directly again");
+    }
     this.#detours.delete(peer);
   }
 

@@ -38,6 +38,8 @@ export interface Arrival {
 
 /** Everything that a handler knows about a call, besides its input. */
 export interface CallContext extends CallOrigin {
+  /** Set by a client that moves between nodes; see `ClientEpochs`. */
+  readonly clientEpoch?: string | undefined;
   /** Undefined if another node forwarded the call. */
   readonly arrival?: Arrival | undefined;
   /** Deadline for the whole call, however many peers take part. */

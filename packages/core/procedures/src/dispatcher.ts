@@ -11,6 +11,7 @@ import { MeshError, parseInput, storageAdvice } from "@pi-controller/schema";
 import type * as z from "zod";
 import { type CallContext, DryRunPassed, type Implementation } from "./call-context.ts";
 import { guardChange } from "./change-guard.ts";
+import { ClientEpochs } from "./client-epochs.ts";
 import { Follower, type FollowingComponents, type StreamReader } from "./following.ts";
 import { Idempotency, nestedKey } from "./idempotency.ts";
 import { answerCalls, type CallAnswererComponents } from "./mesh/call-answerer.ts";
@@ -77,6 +78,7 @@ export class Dispatcher implements Procedures {
   readonly #forward: Forward;
   readonly #implementations = new Map<string, Implementation>();
   readonly #idempotency: Idempotency;
+  readonly #epochs = new ClientEpochs();
 
   constructor(components: DispatcherComponents) {
     this.#components = components;
@@ -195,6 +197,7 @@ export class Dispatcher implements Procedures {
       throw new MeshError("UNIMPLEMENTED", `This node does not support ${name}`);
     }
     const { definition } = implementation;
+    this.#epochs.admit(context);
     const answer = async ({ precondition, ...given }: CallContext): Promise<unknown> => {
       if (precondition !== undefined) await precondition();
       try {

@@ -150,6 +150,8 @@ export interface ProcedureDefinition<
    * - `none`: the key is ignored, because the input or output is a secret that must not stay in memory.
    */
   readonly idempotency?: "handler" | "none";
+  /** It takes a `Client-Epoch`, so that the node which makes the change refuses one that its client has left behind. */
+  readonly isFenced?: true;
   /** The call has no deadline: it waits for something slow, such as a password check, a disk or an unknown machine. */
   readonly isUntimed?: true;
   /** With `isUntimed`, for a read that runs slow programs: another node gets as long for it as for a change. */

@@ -200,6 +200,11 @@ export const eventStreamQuerySchema = z.strictObject({
   after: z.coerce.number().int().nonnegative().optional(),
   /** The log that `after` refers to, from the `hello` message. */
   log: z.string().max(64).optional(),
+  since: timestampSchema
+    .optional()
+    .describe(
+      "Without a position in this node's log, first replay its last 1,000 events, as far back as this time. Send the `time` of your first `hello`, and skip the ids that you know",
+    ),
 });
 export type EventStreamQuery = z.infer<typeof eventStreamQuerySchema>;
 
@@ -225,8 +230,10 @@ export const eventStreamMessageSchema = z.discriminatedUnion("kind", [
     node: nodeIdSchema,
     /** Identifies the log. Sequence numbers are only valid within one log. */
     log: z.string(),
-    /** The newest sequence number in the log. */
+    /** The newest sequence number in the log, or the one after which a replay by `since` begins. */
     sequence: z.int(),
+    /** By the node's clock. To resume at another node, send the first one as `since`. */
+    time: timestampSchema.optional(),
     /** True if events after `after` have been deleted, or if `after` refers to another log. */
     gap: z.boolean(),
   }),

@@ -96,3 +96,11 @@ export function countSchema(most: number, unit = ""): z.ZodInt {
 export const idempotencyKeySchema = z
   .string()
   .regex(/^[A-Za-z0-9._-]{8,64}$/, "must be 8 to 64 letters, digits, dots, hyphens and underscores");
+
+/** A client's random id, and how often it has moved to another node. */
+export const clientEpochSchema = z
+  .string()
+  .regex(
+    /^[A-Za-z0-9_-]{8,64}\.\d{1,15}$/,
+    "must be an id of 8 to 64 letters and digits, a dot and a number",
+  );

@@ -60,7 +60,7 @@ describe("the event stream", () => {
     events.append(meshEvent(4));
     await vi.waitUntil(() => messages.length === 2);
     expect(messages).toEqual([
-      { kind: "hello", node: nodeId(0), log: "log-1", sequence: 3, gap: false },
+      { kind: "hello", node: nodeId(0), log: "log-1", sequence: 3, gap: false, time: expect.any(String) },
       { kind: "event", sequence: 4, event: meshEvent(4) },
     ]);
   });
@@ -87,6 +87,16 @@ describe("the event stream", () => {
     await vi.waitUntil(() => follower.sequences().includes(201));
     expect(follower.sequences()).toEqual(Array.from({ length: 191 }, (_none, index) => 11 + index));
     expect(follower.messages[0]).toMatchObject({ kind: "hello", gap: false });
+  });
+
+  it("replays the events since a time for a position in another log", async () => {
+    const events = someEvents(3);
+    const timestamp = new Date(Date.parse(meshEvent(3).timestamp) + 1).toISOString();
+    events.append({ ...meshEvent(4), timestamp }, meshEvent(5));
+    const { url } = await startApi({ events });
+    const follower = follow(url, `?after=9&log=other&since=${timestamp}`);
+    await vi.waitUntil(() => follower.sequences().includes(5));
+    expect(follower.messages).toMatchObject([{ gap: true, sequence: 3 }, { sequence: 4 }, { sequence: 5 }]);
   });
 
   it("sends only events that match the filter", async () => {

@@ -66,6 +66,29 @@ describe("the pins of a mesh, through one peer's API", () => {
     await client.gpio.release(granted?.id ?? "", { token: granted?.token ?? "" });
   });
 
+  it.each([0, 1])(
+    "on node %i refuse a write that its client has left behind at another node",
+    async (index) => {
+      const clientAt = (moves: number) =>
+        clientOf("ada", {
+          fetch: (url, request) =>
+            fetch(url, {
+              ...request,
+              headers: { ...request.headers, "client-epoch": `client-${index}.${moves}` },
+            }),
+        });
+      const [before, after] = [await clientAt(0), await clientAt(1)];
+      const { id: node, simulation } = mesh.peer(index);
+      const reserved = await before.gpio.reserve({ node, resource: "GPIO21", mode: output });
+      const { id } = reserved;
+      const token = reserved.token ?? "";
+      await after.gpio.write(id, { token, value: { level: "low" } });
+      await expect(before.gpio.write(id, { token, value: { level: "high" } })).rejects.toThrow("has moved");
+      expect(simulation.pins.level(21)).toBe("low");
+      await after.gpio.release(id, { token });
+    },
+  );
+
   it("can be written on several nodes in one batch, with a result for each", async () => {
     const client = await clientOf();
     const held = await Promise.all(

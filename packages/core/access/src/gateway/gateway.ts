@@ -66,6 +66,7 @@ export interface GatewayCallOptions
       CallContext,
       | "arrival"
       | "asSent"
+      | "clientEpoch"
       | "idempotencyKey"
       | "ifMatch"
       | "isAbandoned"

@@ -106,7 +106,7 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
     message: CallMessage,
     caller: Pick<CallContext, "requester" | "signal">,
   ): Promise<unknown> {
-    const { correlationId, idempotencyKey, timeoutMs } = message;
+    const { clientEpoch, correlationId, idempotencyKey, timeoutMs } = message;
     demandRight(definition, message.input, caller);
     const input = parseInput(definition.input, message.input, `request ${definition.name}`);
     if (definition.at?.(input) !== network.self) {
@@ -114,6 +114,7 @@ export function answerCalls(components: CallAnswererComponents): Unsubscribe {
     }
     return run(definition, input, {
       ...caller,
+      clientEpoch,
       correlationId,
       idempotencyKey: idempotencyKey ?? undefined,
       timeoutMs,

@@ -1,4 +1,9 @@
-import { correlationIdSchema, idempotencyKeySchema, MeshError } from "@pi-controller/schema";
+import {
+  clientEpochSchema,
+  correlationIdSchema,
+  idempotencyKeySchema,
+  MeshError,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import { LARGE_BODY_BYTES } from "../procedure.ts";
 
@@ -18,6 +23,7 @@ export const callMessageSchema = z.strictObject({
   /** Empty for calls that are not traced in logs. */
   correlationId: correlationIdSchema.or(z.literal("")),
   idempotencyKey: idempotencyKeySchema.nullable(),
+  clientEpoch: clientEpochSchema.optional(),
   /** The caller's remaining time. */
   timeoutMs: z.number().positive().max(MAX_TIMEOUT_MS),
 });

@@ -76,6 +76,7 @@ export function callSender({ network, nodes }: CallSenderComponents): Forward {
       evidence: await context.evidence(node),
       correlationId: context.correlationId,
       idempotencyKey: context.idempotencyKey ?? null,
+      ...(context.clientEpoch !== undefined && { clientEpoch: context.clientEpoch }),
       timeoutMs,
     };
     if (definition.effect !== "read") context.beginChange?.();

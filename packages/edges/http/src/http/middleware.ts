@@ -161,7 +161,7 @@ export function allowOtherNodes(requestFilter: RequestFilter, findRoute: FindRou
     requestFilter.admitTarget(ctx.req, "api", mayTurnOff(match) ? () => undefined : undefined);
     ctx.set({
       "access-control-allow-methods": method,
-      "access-control-allow-headers": "authorization, content-type, idempotency-key",
+      "access-control-allow-headers": "authorization, client-epoch, content-type, idempotency-key",
       "access-control-max-age": String(REMEMBERED_S),
     });
     ctx.status = 204;

@@ -1,6 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import { JSON_LINES } from "@pi-controller/procedures/contract";
-import { type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controller/schema";
+import { clientEpochSchema, type ErrorCode, idempotencyKeySchema, statusOfCode } from "@pi-controller/schema";
 import type * as z from "zod";
 import { accessText } from "../access/route-access.ts";
 import type { AnswerSpec, RouteSpec } from "../routes/route.ts";
@@ -41,6 +41,12 @@ const requestHeaders: Readonly<Record<NonNullable<RouteSpec["headers"]>[number],
       "A key of your choice that makes retries safe. For ten minutes, a repeated request with the same key " +
       "runs only once, and gets the same response. Quotes around the key are optional",
     schema: jsonSchemaOf(idempotencyKeySchema, "input"),
+  },
+  "Client-Epoch": {
+    description:
+      "Your program's random id, a dot, and how often it has moved to another node. A change is refused if one with " +
+      "a higher number has reached its pin's or device's node first",
+    schema: jsonSchemaOf(clientEpochSchema, "input"),
   },
 };
 

@@ -14,7 +14,7 @@ import * as z from "zod";
 import { clientHas, entityTag, revisionOf, revisionsOfIfMatch } from "../http/entity-tag.ts";
 import { jsonSchemaOf } from "../openapi/json-schema.ts";
 import { deferred, type ListedRoute } from "./deferred-route.ts";
-import { idempotencyKeyOf } from "./idempotency-key.ts";
+import { clientEpochOf, idempotencyKeyOf } from "./retry-headers.ts";
 import type { RevisionComponents } from "./revisions.ts";
 import { type AnswerSpec, type RawRequest, type Route, type RouteAnswer, type RouteSpec } from "./route.ts";
 import { routeNames } from "./route-names.ts";
@@ -76,6 +76,7 @@ function routeOf(definition: ProcedureDefinition, http: HttpBinding, components:
           elapsedMs: request.elapsedMs(),
           isAbandoned: request.isAbandoned,
           idempotencyKey: idempotencyKeyOf(definition, request.idempotencyKey),
+          clientEpoch: clientEpochOf(definition, request.rawHeaders["client-epoch"]),
           ...(definition.isRevised === true ? { ifMatch: revisionsOfIfMatch(request.ifMatch) } : {}),
           ...request.call,
           ...options,
@@ -203,6 +204,7 @@ function headersOf(definition: ProcedureDefinition, method: string): RouteSpec["
     ...(http?.isConditional === true ? (["If-None-Match"] as const) : []),
     ...(isRevised && ["PUT", "PATCH", "DELETE"].includes(method) ? (["If-Match"] as const) : []),
     ...(takesKey(definition) ? (["Idempotency-Key"] as const) : []),
+    ...(definition.isFenced === true ? (["Client-Epoch"] as const) : []),
   ];
   return headers.length === 0 ? undefined : headers;
 }

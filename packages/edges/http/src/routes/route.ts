@@ -65,7 +65,9 @@ export interface RouteSpec {
   /** The body is a file that is streamed: see `RawRequest.openUpload`. */
   readonly upload?: { readonly maxBytes: number };
   /** The request headers that it supports. */
-  readonly headers?: readonly ("If-Match" | "If-None-Match" | "Idempotency-Key")[] | undefined;
+  readonly headers?:
+    | readonly ("If-Match" | "If-None-Match" | "Idempotency-Key" | "Client-Epoch")[]
+    | undefined;
   readonly answers: Readonly<Record<number, AnswerSpec>>;
   /** Errors specific to this route. Those that any route can have are left out. */
   readonly errors?: readonly ErrorCode[];

@@ -1,7 +1,7 @@
 import type { Gateway } from "@pi-controller/access";
 import type { ChannelAnswer, ChannelBinding, ChannelDefinition, Procedures } from "@pi-controller/procedures";
 import { type Clock, type Logger, RateLimiter } from "@pi-controller/runtime";
-import { MeshError, type NodeId, nodeIdSchema, parseInput } from "@pi-controller/schema";
+import { clientEpochSchema, MeshError, type NodeId, nodeIdSchema, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { ChannelStream } from "./channel-stream.ts";
 import type { StreamSocket } from "./stream-socket.ts";
@@ -20,7 +20,10 @@ const MAX_CHANNELS = { perUser: 16, inAll: 64 };
 /** Calls to one node. It accepts 6,000 a second from this one, and the rest is left for other requests and emergency stops. */
 const CALLS_PER_NODE = { perSecond: 5_000, burst: 500, maxSenders: MAX_CHANNELS.inAll };
 
-const querySchema = z.strictObject({ node: nodeIdSchema.optional() });
+const querySchema = z.strictObject({
+  node: nodeIdSchema.optional(),
+  clientEpoch: clientEpochSchema.optional(),
+});
 
 /** Creates a WebSocket source for each procedure that has a `channel`. */
 export function channelSources(components: Components): readonly StreamSource[] {
@@ -45,8 +48,8 @@ export function channelSources(components: Components): readonly StreamSource[] 
     socket: StreamSocket,
     { caller, query }: StreamRequest,
   ): ChannelStream {
-    const { node = components.node() } = parseInput(querySchema, query, "query");
-    const context = gateway.contextOf(caller);
+    const { clientEpoch, node = components.node() } = parseInput(querySchema, query, "query");
+    const context = gateway.contextOf(caller, { clientEpoch });
     const { userId, userName } = context.requester;
     const user = userId ?? `oidc ${userName}`;
     expectRoom(user);

@@ -2,7 +2,7 @@
 import type { Clock } from "@pi-controller/runtime";
 import { eventStreamQuerySchema, type PinEventStreamMessage, parseInput } from "@pi-controller/schema";
 import { eventFilter } from "@pi-controller/telemetry";
-import { asksForPins, type EventReader } from "./event-streams.ts";
+import { asksForPins, type EventReader, lastBefore } from "./event-streams.ts";
 import { type Outlet, withSend } from "./stream-socket.ts";
 import type { OneWaySource } from "./stream-sockets.ts";
 
@@ -13,8 +13,6 @@ interface Components {
 
 /** The log, the sequence number in it, and the time up to which events were sent, in ms since 1970. */
 const POSITION = /^(.+):(\d{1,15}):(\d{1,15})$/;
-/** How many of the newest events are searched for a time. The search blocks the main thread. */
-const MAX_SEARCHED = 1_000;
 
 /** Adds positions and gaps to the source of events. */
 export function withPositions(source: OneWaySource, components: Components): OneWaySource {
@@ -23,7 +21,7 @@ export function withPositions(source: OneWaySource, components: Components): One
     ...source,
     open(outlet, { caller, position, query }) {
       const filter = parseInput(filterSchema, query, "query");
-      const start = position === undefined ? undefined : startAt(position, components.events);
+      const start = startAt(position, filter.since, components.events);
       // Of the changes that pins had meanwhile, only the last is sent.
       const hasGap = start !== undefined && (start.hasGap || asksForPins(eventFilter(filter)));
       const positioned = positioning(outlet, components, start && { ...start, hasGap });
@@ -41,13 +39,20 @@ interface Start {
  * Each node logs events in its own order, and has some that no other has. So a position in another log is found by its time, and
  * counts as a gap.
  */
-function startAt(position: string, events: EventReader): Start {
-  const [, log, sequence, timeMs] = POSITION.exec(position) ?? [];
+function startAt(
+  position: string | undefined,
+  since: string | undefined,
+  events: EventReader,
+): Start | undefined {
+  const [, log, sequence, timeMs] = POSITION.exec(position ?? "") ?? [];
   if (log === events.logId) return { after: Number(sequence), hasGap: false };
-  const latest = events.latestSequence;
-  if (log === undefined) return { after: latest, hasGap: true };
-  const [next] = events.after(Math.max(0, latest - MAX_SEARCHED), { sinceMs: Number(timeMs) + 1 }, 1);
-  return { after: next === undefined ? latest : next.sequence - 1, hasGap: true };
+  if (since !== undefined)
+    return { after: lastBefore(Date.parse(since), events), hasGap: position !== undefined };
+  if (position === undefined) return undefined;
+  return {
+    after: log === undefined ? events.latestSequence : lastBefore(Number(timeMs) + 1, events),
+    hasGap: true,
+  };
 }
 
 function positioning(outlet: Outlet, { clock, events }: Components, start: Start | undefined): Outlet {

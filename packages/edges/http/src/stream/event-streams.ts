@@ -1,6 +1,7 @@
 import type { Gateway } from "@pi-controller/access";
 import type { PinEvents } from "@pi-controller/pins";
 import type { CallContext } from "@pi-controller/procedures";
+import type { Clock } from "@pi-controller/runtime";
 import {
   type EventStreamQuery,
   eventStreamQuerySchema,
@@ -34,7 +35,10 @@ export interface EventSources {
  * @param self this node's id, which is known only after the start
  */
 export function eventStreams(
-  sources: EventSources & { readonly gateway: Pick<Gateway, "contextOf"> },
+  sources: EventSources & {
+    readonly gateway: Pick<Gateway, "contextOf">;
+    readonly clock: Pick<Clock, "now">;
+  },
   self: () => NodeId,
 ): OneWaySource & { wake(): void } {
   const streams = new Set<Stream>();
@@ -49,7 +53,12 @@ export function eventStreams(
       const node = self();
       const query = parseInput(eventStreamQuerySchema, request.query, "query");
       const context = () => sources.gateway.contextOf(request.caller);
-      const stream = eventStream(socket, sources, { node, query, context });
+      const stream = eventStream(socket, sources, {
+        node,
+        query,
+        context,
+        time: new Date(sources.clock.now()).toISOString(),
+      });
       streams.add(stream);
       return {
         ...stream,
@@ -70,12 +79,16 @@ interface EventSocket extends Pick<StreamSocket, "fail" | "isOpen" | "unsent"> {
 interface EventStreamOptions {
   readonly node: NodeId;
   readonly query: EventStreamQuery;
+  /** For the hello. */
+  readonly time?: string;
   /** The subscriber, whose rights decide which pins it sees. */
   readonly context: () => CallContext;
 }
 
 /** Events per read, and so the most that waits in memory for one client. */
 const BATCH = 64;
+/** How many of the newest events are searched for a time. The search blocks the main thread. */
+const MAX_SEARCHED = 1_000;
 
 /**
  * Sends events to one client. It reads the log at the client's pace, so a slow client costs no memory. If events are deleted
@@ -84,9 +97,10 @@ const BATCH = 64;
 export function eventStream(
   socket: EventSocket,
   { events, pinEvents }: EventSources,
-  { context, node, query }: EventStreamOptions,
+  { context, node, query, time }: EventStreamOptions,
 ): Stream {
-  const filter = eventFilter(query);
+  // `since` only says where to begin: a new event from a node whose clock is behind must still pass.
+  const filter = eventFilter({ ...query, since: undefined });
   const send = (message: PinEventStreamMessage) => socket.send(message);
   let cursor = 0;
   let isGreeted = false;
@@ -101,7 +115,7 @@ export function eventStream(
 
   /** The hello waits for the pins, so that a client can rely on getting every change after it. */
   async function followPins(): Promise<void> {
-    const isResuming = query.after !== undefined;
+    const isResuming = query.after !== undefined || query.since !== undefined;
     pins = await pinEvents({ node: query.node, isResuming, context: context(), onAvailable: drained });
     if (!isClosed) await pins.start();
     if (!isClosed) greet();
@@ -109,8 +123,9 @@ export function eventStream(
 
   function greet(): void {
     const from = startOf(query, events);
+    const { gap, sequence = events.latestSequence } = from;
     cursor = from.cursor;
-    send({ kind: "hello", node, log: events.logId, sequence: events.latestSequence, gap: from.gap });
+    send({ kind: "hello", node, log: events.logId, sequence, gap, ...(time !== undefined && { time }) });
     isGreeted = true;
     drained();
   }
@@ -172,15 +187,26 @@ interface StreamStart {
   readonly cursor: number;
   /** True when the client has missed events that cannot be sent. */
   readonly gap: boolean;
+  /** The position for a client that has none in this log. */
+  readonly sequence?: number;
 }
 
-/** Finds where a stream begins. Without a position in this log it begins now, because the client did not ask for history. */
-function startOf({ after, log }: EventStreamQuery, events: EventReader): StreamStart {
+/** Finds where a stream begins. Without a position in this log it begins now, unless the client asks for history. */
+function startOf({ after, log, since }: EventStreamQuery, events: EventReader): StreamStart {
   const latest = events.latestSequence;
-  if (after === undefined) return { cursor: latest, gap: false };
-  if (after > latest || (log !== undefined && log !== events.logId)) return { cursor: latest, gap: true };
+  if (after === undefined || after > latest || (log !== undefined && log !== events.logId)) {
+    const cursor = since === undefined ? latest : lastBefore(Date.parse(since), events);
+    return { cursor, sequence: cursor, gap: after !== undefined };
+  }
   const beforeOldest = lastGone(events);
   return { cursor: Math.max(after, beforeOldest), gap: after < beforeOldest };
+}
+
+/** The sequence number after which the recent events since a time begin. */
+export function lastBefore(sinceMs: number, events: EventReader): number {
+  const latest = events.latestSequence;
+  const [next] = events.after(Math.max(0, latest - MAX_SEARCHED), { sinceMs }, 1);
+  return next === undefined ? latest : next.sequence - 1;
 }
 
 /** The newest sequence number that has been deleted from the log, or 0. */

@@ -248,6 +248,7 @@ export const setDevice = procedure({
   returns: "The device's new state",
   right: { verb: "update", resource: "device-controls", name: "name" },
   changes: "state",
+  isFenced: true,
   turnsOff: ({ value }) => value === "off" || value === "stop" || value === 0,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   meanings: {

@@ -66,6 +66,7 @@ export const reservePin = procedure({
   returns: "The reservation is granted",
   right: pinRight("create"),
   changes: "state",
+  isFenced: true,
   idempotency: "handler",
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED", ...hardwareErrors],
   meanings: pinMeanings,
@@ -143,6 +144,7 @@ export const setPinMode = procedure({
   right: reservationRight("update"),
   changes: "state",
   isFrequent: true,
+  isFenced: true,
   idempotency: "handler",
   errors: [
     "NOT_FOUND",
@@ -165,6 +167,7 @@ export const transferPin = procedure({
   returns: "The reservation, with its new holder and token",
   right: reservationRight("update"),
   changes: "state",
+  isFenced: true,
   idempotency: "handler",
   errors: ["NOT_FOUND", "ABORTED", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED"],
   meanings: pinMeanings,

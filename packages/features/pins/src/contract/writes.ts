@@ -23,6 +23,7 @@ const write = {
   right: reservationRight("update"),
   isFrequent: true,
   idempotency: "handler",
+  isFenced: true,
   errors: ["NOT_FOUND", "ABORTED", "FAILED_PRECONDITION", "DEADLINE_EXCEEDED", ...hardwareErrors],
   meanings: pinMeanings,
 } as const;
@@ -66,6 +67,7 @@ export const writePins = procedure({
   turnsOff: ({ writes }) => writes.some(({ value }) => mayBeOff(value)),
   isFrequent: true,
   idempotency: "handler",
+  isFenced: true,
   errors: ["DEADLINE_EXCEEDED"],
   meanings: pinMeanings,
   http: { method: "POST", path: `${pins}/batch` },

@@ -67,7 +67,7 @@ export class DesiredValues {
     id: ReservationId,
     node: NodeId,
     { token, value }: GpioWrite,
-    applyWithinMs: number,
+    { applyWithinMs, waitedMs }: { readonly applyWithinMs: number; readonly waitedMs: number },
     context: CallContext,
   ): Promise<ReservationRecord> {
     const { documents, now, clock, settings } = this.#components;
@@ -116,7 +116,8 @@ export class DesiredValues {
       if (isWaiting && Date.parse(pending.applyBefore) >= nowMs + applyWithinMs / 2) return record;
     }
     const applyBefore = new Date(nowMs + applyWithinMs).toISOString();
-    const writtenAt = new Date(nowMs).toISOString();
+    // A write that another node has delivered during the wait is the newer one.
+    const writtenAt = new Date(nowMs - waitedMs).toISOString();
     const unsigned = { id, node, token, value, writtenAt, applyBefore };
     const aheadByMs = Math.max(nowMs - now(), 0);
     const validForMs = Math.min(applyWithinMs + aheadByMs + SIGNED_LONGER_MS, MOST_SIGNED_MS);

@@ -29,13 +29,17 @@ export async function writePin(
   const { token, value, applyWithinMs } = write;
   // Leave time to store a deferred write.
   const mine = applyWithinMs === undefined ? context : withTimeout(context, context.timeoutMs / 2);
+  const startedMs = clock.monotonic();
   let results: readonly WriteResult[];
   try {
     results = await procedures.call(pinOwner.write, { node, writes: [{ id, token, value }] }, mine);
   } catch (error) {
     if (applyWithinMs === undefined || node === network.self || !isAway(error, nodes.stateOf(node)))
       throw error;
-    const record = await desired.leave(id, node, write, applyWithinMs, left());
+    // Such a client has sent the write again through another node, and perhaps later ones.
+    if (context.clientEpoch !== undefined && context.isAbandoned?.() === true) throw error;
+    const timing = { applyWithinMs, waitedMs: clock.monotonic() - startedMs };
+    const record = await desired.leave(id, node, write, timing, left());
     return views.ofRecord(node, record);
   }
   // The owner has answered, so it is reachable whatever the result.

@@ -329,6 +329,26 @@ describe("a deferred value for a node that is down", () => {
     expect(peer(0).documents.mesh.collection(desiredCollection).all()).toHaveLength(1);
   });
 
+  it("is not stored for a client that has moved to another node", async () => {
+    const { write, finish } = await away();
+    const moved = contextOf("ada", { clientEpoch: "client-1.0", isAbandoned: () => true, beginChange() {} });
+    expect(await finish(refusalOf(write({}, moved)))).toContain("UNAVAILABLE");
+  });
+
+  it("is dated from when it was asked for, not from when its node was given up", async () => {
+    const { peer, finish, hub, run } = bound(await start(2));
+    const granted = await finish(peer(0).gpio.reserve(requestOf(1, "GPIO18"), contextOf()));
+    await run(1_000);
+    hub.pause(nodeIdOf(1));
+    const asked = { token: tokenOf(granted), value: high, applyWithinMs: 60_000 };
+    const { pending } = await finish(
+      peer(0).gpio.write(granted.id, asked, contextOf("ada", { timeoutMs: 60_000 })),
+    );
+    expect(Date.parse(pending?.applyBefore ?? "") - Date.parse(pending?.writtenAt ?? "")).toBeGreaterThan(
+      61_000,
+    );
+  });
+
   it("is not stored when the owner responds with a hardware failure", async () => {
     const { peer, finish, run } = bound(await start(2));
     const request = reservationRequestSchema.parse({

@@ -15,6 +15,11 @@ export interface ChannelOptions {
   readonly onStatus?: (status: ProcedureStreamStatus) => void;
   /** How long a request waits for a connection before it fails with UNAVAILABLE. Defaults to the client's timeout. */
   readonly timeoutMs?: number;
+  /**
+   * Whether a read, write or renewal is sent once more after a lost connection, if no other request was unanswered. It is the
+   * default of a failover client.
+   */
+  readonly resends?: boolean;
 }
 
 interface Options extends ChannelOptions, SocketLink {
@@ -24,6 +29,7 @@ interface Options extends ChannelOptions, SocketLink {
 
 interface Request {
   readonly text: string;
+  readonly mayResend: boolean;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: MeshError) => void;
 }
@@ -40,7 +46,7 @@ const messageSchema = z.discriminatedUnion("kind", [
 ]);
 
 /**
- * Sends requests over a WebSocket that reconnects. The peer answers them in order. A request is never sent twice, so one that
+ * Sends requests over a WebSocket that reconnects. The peer answers them in order. Except with `resends`, a request that
  * was under way when the connection was lost fails, and may or may not have run.
  */
 export class Channel {
@@ -75,8 +81,12 @@ export class Channel {
     this.#socket.close();
   }
 
-  /** @returns the result, not validated @throws MeshError from the peer; UNAVAILABLE without a connection; CANCELLED once closed */
-  request(request: object): Promise<unknown> {
+  /**
+   * @param isIdempotent whether running it twice in a row is the same as running it once
+   * @returns the result, not validated
+   * @throws MeshError from the peer; UNAVAILABLE without a connection; CANCELLED once closed
+   */
+  request(request: object, isIdempotent = false): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const text = JSON.stringify(request);
       if (text.length > MAX_REQUEST_LENGTH) {
@@ -85,7 +95,7 @@ export class Channel {
       if (this.#unsent.length >= MAX_UNSENT) {
         throw new MeshError("RESOURCE_EXHAUSTED", `${MAX_UNSENT} requests are waiting to be sent`);
       }
-      this.#unsent.push({ text, resolve, reject });
+      this.#unsent.push({ text, mayResend: isIdempotent && this.#options.resends === true, resolve, reject });
       this.#flush();
     });
   }
@@ -133,7 +143,12 @@ export class Channel {
   }
 
   #onStatus(status: ProcedureStreamStatus): void {
-    if (status.state === "waiting" || status.state === "closed") {
+    const [first] = this.#unanswered;
+    // Repeating several writes could add a pulse.
+    if (status.state === "waiting" && this.#unanswered.length === 1 && first?.mayResend === true) {
+      this.#unanswered.length = 0;
+      this.#unsent.unshift({ ...first, mayResend: false });
+    } else if (status.state === "waiting" || status.state === "closed") {
       const error = status.error ?? closedByCaller();
       for (const { reject } of this.#unanswered.splice(0)) reject(error);
       // They were made after those that have just failed, and may depend on them.

@@ -1,7 +1,11 @@
-import type { pinEventStreamMessageSchema } from "@pi-controller/schema";
 import type * as z from "zod";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
-import { type EventStream, type EventStreamOptions, eventStream } from "./event-stream.ts";
+import {
+  type EventStream,
+  type EventStreamOptions,
+  type EventStreamParts,
+  eventStream,
+} from "./event-stream.ts";
 import type { ClientFetch } from "./fetch-types.ts";
 import { type CodePrompt, HttpConnection } from "./http.ts";
 import { procedureCalls } from "./procedure-client.ts";
@@ -81,11 +85,8 @@ export function connectionTo(options: ClientOptions) {
     return openSoon(procedureStream(sockets(), { definition, query }, { ...handlers, ...link }));
   }
 
-  function followEvents(
-    streamOptions: EventStreamOptions,
-    schema?: typeof pinEventStreamMessageSchema,
-  ): EventStream {
-    return openSoon(eventStream(sockets(), { ...streamOptions, ...linkTo("/api/v2/events") }, schema));
+  function followEvents(streamOptions: EventStreamOptions, parts: EventStreamParts = {}): EventStream {
+    return openSoon(eventStream(sockets(), { ...streamOptions, ...linkTo("/api/v2/events") }, parts));
   }
 
   return { follow, followEvents, http, linkTo, procedures, sockets, timeoutMs };

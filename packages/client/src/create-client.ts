@@ -13,6 +13,7 @@ import { sessionClient } from "./access-client.ts";
 import type { CallOptions } from "./call-options.ts";
 import { Channel } from "./channel.ts";
 import { type ClientOptions, connectionTo, openSoon } from "./connection.ts";
+import { EventReplay } from "./event-replay.ts";
 import type { EventStreamOptions } from "./event-stream.ts";
 import type { MeshEvent, MeshEventPage } from "./event-types.ts";
 import { gpioClient } from "./gpio-client.ts";
@@ -86,7 +87,10 @@ export function createClient(options: ClientOptions) {
         call(contract.listEvents, query, options) as Promise<MeshEventPage>,
       /** Connects immediately, and reconnects until it is closed. */
       stream: (streamOptions: EventStreamOptions<MeshEvent>) =>
-        followEvents(streamOptions as EventStreamOptions, pinEventStreamMessageSchema),
+        followEvents(streamOptions as EventStreamOptions, {
+          schema: pinEventStreamMessageSchema,
+          replay: new EventReplay(),
+        }),
     },
     mesh: { get: (options?: CallOptions) => call(contract.getMesh, {}, options) },
     /** Succeeds even if the peer is not ready. */

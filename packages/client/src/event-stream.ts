@@ -4,6 +4,7 @@ import type {
   PinEventStreamMessage,
   pinEventStreamMessageSchema,
 } from "@pi-controller/schema";
+import type { EventReplay } from "./event-replay.ts";
 import {
   messageOf,
   ReconnectingSocket,
@@ -55,16 +56,22 @@ export interface EventStream {
   readonly position: StreamPosition | undefined;
 }
 
+/** What the web UI does without, to load sooner. */
+export interface EventStreamParts {
+  readonly schema?: typeof pinEventStreamMessageSchema;
+  readonly replay?: EventReplay;
+}
+
 /** A stream of events that reconnects and resumes at its last position. It starts with `open`. */
 export function eventStream(
   components: SocketComponents,
   options: EventStreamOptions & SocketLink,
-  schema: typeof pinEventStreamMessageSchema | undefined,
+  { replay, schema }: EventStreamParts,
 ): EventStream & { open(): void } {
   let position = options.after;
   const socket: ReconnectingSocket<LiveEvents> = new ReconnectingSocket(components, {
     ...options,
-    query: () => ({ ...options.filter, after: position?.sequence, log: position?.log }),
+    query: () => ({ ...options.filter, after: position?.sequence, log: position?.log, since: replay?.since }),
     onMessage(data) {
       const message = messageOf<PinEventStreamMessage>(data, schema);
       if (message === undefined) return;
@@ -72,6 +79,7 @@ export function eventStream(
         return options.onInterruption?.(message.interrupted, message.reason, message.node);
       const { position: next, gap, fresh } = stepOf(position, message);
       position = next;
+      if (replay?.isRepeat(message)) return;
       if (message.kind === "hello") socket.markLive({ state: "live", node: message.node, log: message.log });
       if (gap !== undefined && socket.status.state !== "closed") options.onGap?.(gap);
       if (fresh && message.kind === "event" && next !== undefined) options.onEvent(message.event, next);

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { Failover, failoverFetch, hostClock, NodeDirectory } from "./failover/index.ts";
 import { createFailoverClient } from "./failover.ts";
 import type { ClientFetch, ClientRequest } from "./fetch-types.ts";
+import { definitions } from "./procedures.ts";
 import { memberStatus } from "./testing/member-status.ts";
 
 const [A, B, C] = ["https://10.0.0.1", "https://10.0.0.2", "https://10.0.0.3"] as const;
@@ -16,6 +17,7 @@ type Fault =
   | "breaks off"
   | "answers 502"
   | "is slow"
+  | "stalls"
   | "has left"
   | "is a stranger"
   | "rejects the token";
@@ -35,6 +37,7 @@ class FakeMesh {
   readonly faults = new Map<string, Fault>();
   /** The nodes that requests have reached, apart from probes. */
   readonly reached: string[] = [];
+  readonly headers: Record<string, string>[] = [];
   readonly sawToken = new Set<string>();
 
   readonly fetch: ClientFetch = async ({ origin, pathname }, { headers, signal }) => {
@@ -42,10 +45,13 @@ class FakeMesh {
     const isProbe = pathname.endsWith("/api/v2/session");
     if (fault === "refuses") throw socketError("connect");
     if (!isProbe) this.reached.push(origin);
+    if (!isProbe) this.headers.push(headers);
     if ("authorization" in headers) this.sawToken.add(origin);
     if (fault === "resets") throw socketError("read");
     if (fault === "hangs" || (fault === "is slow" && !isProbe))
       await new Promise((_resolve, reject) => signal.addEventListener("abort", reject));
+    if (fault === "stalls") await new Promise((resolve) => setTimeout(resolve, 5_000));
+    signal.throwIfAborted();
     const status = fault === "answers 502" ? 502 : fault === "has left" && !isProbe ? 503 : 200;
     const body = JSON.stringify(isProbe ? this.#status(fault) : { items: [], nextCursor: null, total: 0 });
     return {
@@ -125,7 +131,7 @@ it.each(["resets", "hangs", "answers 502"] as const)(
   "moves only the next change when a node %s",
   async (fault) => {
     const { mesh, change } = await afterFault(fault);
-    expect(await change()).toMatch(/may or may not|No response/);
+    expect(await change()).toMatch(/may or may not|No response|status 502/);
     expect([await change(), mesh.reached]).toEqual(["ok", [A, B]]);
   },
 );
@@ -136,10 +142,75 @@ it("loses no change to a node that lost power while the client was idle", async 
   expect([await change(), mesh.reached]).toEqual(["ok", [B]]);
 });
 
-it("ends a waiting change when a read finds that its node is down", async () => {
-  const { change, client } = await afterFault("hangs");
-  void client.call(listOperations, {});
-  expect(await change()).toContain("may or may not");
+it("waits for a change that cannot be repeated, even after leaving its busy node", async () => {
+  const { change, mesh, read } = await afterFault("stalls");
+  expect([await change(), await read(), mesh.reached]).toEqual(["ok", "ok", [A, B]]);
+});
+
+it("reads from another node a second after its own has fallen silent", async () => {
+  const { read } = await afterFault("hangs");
+  expect(await read(1_100)).toBe("ok");
+});
+
+/** Sends requests without a client, which would want real answers. */
+function senderTo(fetch: ClientFetch) {
+  const options = { credentials, givenUrls: [A], learnedUrls: [B], probeTimeoutMs: 3_000 };
+  const directory = new NodeDirectory({ clock: hostClock, fetch }, options);
+  const send = failoverFetch(fetch, new Failover({ clock: hostClock, directory }, A));
+  return (method: string, path: string, body: string | null = null) =>
+    send(new URL(A + path), {
+      method,
+      body,
+      headers: {},
+      signal: new AbortController().signal,
+    } as ClientRequest);
+}
+
+it("repeats only reads, renewals, releases, stops and the changes that nodes fence", async () => {
+  const repeated: string[] = [];
+  for (const { http, name } of definitions) {
+    if (http === undefined || http.method === "GET") continue;
+    const mesh = new FakeMesh();
+    mesh.faults.set(A, "resets");
+    const sent = senderTo(mesh.fetch)(http.method, http.path.replace(/\{\w+\}/g, "x"));
+    if ((await outcomeOf(sent)) === "ok") repeated.push(name);
+  }
+  const fenced = definitions.flatMap((each) => ("isFenced" in each ? each.name : []));
+  const harmless = [
+    "locks.release",
+    "locks.renew",
+    "pins.release",
+    "pins.renew",
+    "pins.stop",
+    "pins.stop-all",
+  ];
+  expect(repeated.toSorted()).toEqual([...fenced, ...harmless].toSorted());
+});
+
+it("repeats a write with the same idempotency key and a higher epoch", async () => {
+  const mesh = new FakeMesh();
+  mesh.faults.set(A, "hangs");
+  await outcomeOf(senderTo(mesh.fetch)("PUT", "/api/v2/pins/led"));
+  const [first] = mesh.headers;
+  const later = first?.["client-epoch"]?.replace(/\.0$/, ".1");
+  expect(mesh.headers).toEqual([
+    { "idempotency-key": expect.any(String), "client-epoch": expect.stringMatching(/\.0$/) },
+    { ...first, "client-epoch": later },
+  ]);
+});
+
+it("repeats the waiting writes of a pin in their order", async () => {
+  const mesh = new FakeMesh();
+  mesh.faults.set(A, "hangs");
+  const landed: unknown[] = [];
+  const send = senderTo(async (url, request) => {
+    const response = await mesh.fetch(url, request);
+    if (request.body === "on") await new Promise((resolve) => setTimeout(resolve, 100));
+    if (request.body !== null) landed.push(request.body);
+    return response;
+  });
+  await outcomeOf(Promise.all(["on", "off"].map((body) => send("PUT", "/api/v2/pins/led", body))));
+  expect(landed).toEqual(["on", "off"]);
 });
 
 it("leaves a silent node although each call times out before a probe", async () => {
@@ -210,7 +281,7 @@ it("repeats a repeatable procedure, without the path of the first node's proxy",
   expect(fetch.mock.lastCall?.[0].href).toBe(`${B}/locks/door/renew?a=1`);
 });
 
-it("moves an open stream when a request finds that its node is down", async () => {
+it("moves an idle stream within two seconds", async () => {
   const mesh = new FakeMesh();
   const hosts: string[] = [];
   class SilentSocket extends EventTarget {
@@ -226,7 +297,6 @@ it("moves an open stream when a request finds that its node is down", async () =
   client.events.stream({ onEvent: () => {} });
   await vi.advanceTimersByTimeAsync(1);
   mesh.faults.set(A, "hangs");
-  void client.call(listOperations, {});
-  await vi.advanceTimersByTimeAsync(6_000);
+  await vi.advanceTimersByTimeAsync(2_000);
   expect(hosts).toEqual(["10.0.0.1", "10.0.0.2"]);
 });

@@ -16,12 +16,13 @@ export interface FailoverClientOptions extends ClientOptions {
   readonly fallbackUrls?: readonly (string | URL)[];
 }
 
-/** Leaves a read half of its default timeout for the next node. */
+/** Ends a check in which no node answers, so that the next one can begin. */
 const PROBE_TIMEOUT_MS = 3_000;
 
 /**
  * Like `createClient`, but learns the mesh's other nodes, and moves its requests and streams to one of them when its node goes down.
- * A change is sent again only if it cannot have reached the first node.
+ * That takes about a second. Reads, renewals and changes of pins and devices are sent again; other changes only if they cannot
+ * have reached the first node.
  *
  * @throws MeshError INVALID_ARGUMENT naming `fallbackUrls`
  * @example
@@ -36,11 +37,14 @@ export function createFailoverClient({ fallbackUrls = [], ...options }: Failover
     { credentials, givenUrls: [baseUrl, ...checkedUrls(fallbackUrls)], probeTimeoutMs: PROBE_TIMEOUT_MS },
   );
   const failover = new Failover({ clock, directory }, baseUrl);
-  return createClient({
+  const client = createClient({
     ...options,
     fetch: failoverFetch(send, failover),
     WebSocket: failoverSocket(options.WebSocket ?? WebSocket, failover),
   });
+  const connect: Client["gpio"]["connect"] = (node, channelOptions) =>
+    client.gpio.connect(node, { resends: true, ...channelOptions });
+  return { ...client, gpio: { ...client.gpio, connect } };
 }
 
 function checkedUrls(urls: readonly (string | URL)[]): string[] {

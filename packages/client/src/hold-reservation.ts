@@ -2,7 +2,7 @@ import type { GpioView } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import type { GpioClient, ReservationTerms } from "./gpio-client.ts";
 import { type HeldReservation, type LeaseOptions, renewLease } from "./lease.ts";
-import { type ClientClock, type ClientRandom, hostClock, hostRandom } from "./time.ts";
+import { type ClientClock, type ClientRandom, hostClock, hostRandom, randomId } from "./time.ts";
 
 export interface HoldOptions extends LeaseOptions {
   /** Called if the pin is taken and the request has joined its queue, as `waitMs` allows. */
@@ -79,7 +79,7 @@ async function reserveWithRetries(
   terms: ReservationTerms,
   { clock, random }: Required<Pick<HoldOptions, "clock" | "random">>,
 ) {
-  const idempotencyKey = newKey(random);
+  const idempotencyKey = `hold-${randomId(random)}`;
   for (let left = ATTEMPTS - 1; ; left--) {
     const requestedMs = clock.monotonic();
     try {
@@ -118,10 +118,4 @@ function pause(clock: ClientClock, delayMs: number, signal: AbortSignal | undefi
     if (signal?.aborted) done();
     else signal?.addEventListener("abort", done, { once: true });
   });
-}
-
-/** Not a secret: it only has to differ from the other keys of the same user within ten minutes. */
-function newKey(random: ClientRandom): string {
-  const word = () => Math.floor(random.next() * 2 ** 32).toString(36);
-  return `hold-${word()}${word()}${word()}`;
 }

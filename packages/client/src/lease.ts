@@ -137,6 +137,7 @@ class Lease {
   };
 
   #renewAfter(delayMs: number): void {
+    this.#timer?.cancel();
     this.#timer = this.#clock.setTimer(() => void this.#renew(), Math.max(0, delayMs));
   }
 
@@ -149,12 +150,12 @@ class Lease {
     const leftMs = this.#expiresMs - sentMs;
     // For example after the machine was suspended. The owner may have given the pin to somebody else by now.
     if (leftMs <= 0) return this.#expire();
-    const intervalMs = ttlMs / RENEWALS_PER_TERM;
+    // Renewals may overlap: a slow one is not given up, and a lost one does not delay the next.
+    this.#renewAfter(Math.min(ttlMs / RENEWALS_PER_TERM, leftMs));
     try {
-      await this.#gpio.renew(id, { token }, { timeoutMs: Math.min(leftMs, intervalMs), signal });
-      this.#expiresMs = sentMs + ttlMs;
+      await this.#gpio.renew(id, { token }, { timeoutMs: ttlMs, signal });
+      this.#expiresMs = Math.max(this.#expiresMs, sentMs + ttlMs);
       this.#failure = undefined;
-      if (!signal.aborted) this.#renewAfter(intervalMs - (this.#clock.monotonic() - sentMs));
     } catch (error) {
       if (!signal.aborted) this.#retry(meshErrorOf(error, "Could not renew the lease"), ttlMs);
     }

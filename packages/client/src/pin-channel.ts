@@ -53,12 +53,14 @@ export interface PinChannel {
 }
 
 const SERVO_HZ = 50;
+const IDEMPOTENT: readonly string[] = ["read", "write", "renew"];
 
 export function pinChannel(channel: Channel): PinChannel {
   async function ask<Request extends z.input<typeof pinRequestSchema>>(
     request: Request,
   ): Promise<PinResult<Request["op"]>> {
-    const { data } = parseAnswer<unknown>(pinResultSchemas[request.op], await channel.request(request));
+    const result = await channel.request(request, IDEMPOTENT.includes(request.op));
+    const { data } = parseAnswer<unknown>(pinResultSchemas[request.op], result);
     if (data === undefined) throw invalidResult();
     return data as PinResult<Request["op"]>;
   }

@@ -34,13 +34,18 @@ interface Options<Live> extends SocketLink {
   readonly onStatus?: ((status: LinkStatus<Live>) => void) | undefined;
 }
 
+export interface MovableSocket extends WebSocket {
+  /** It was closed because the client has found another node, so there is no reason to wait. */
+  readonly hasMoved?: boolean;
+}
+
 const DEAD_AFTER_MS = 40_000;
 
 /** A WebSocket that reconnects with backoff and jitter, until it is closed or permanently refused. */
 export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   readonly #components: SocketComponents;
   readonly #options: Options<Live>;
-  #socket: WebSocket | undefined;
+  #socket: MovableSocket | undefined;
   #timer: { cancel(): void } | undefined;
   #status: LinkStatus<Live> = { state: "connecting", attempt: 1 };
   #failures = 0;
@@ -148,12 +153,13 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   }
 
   #lost(error: MeshError): void {
+    const hasMoved = this.#socket?.hasMoved === true;
     this.#abandonSocket();
     this.#failures += 1;
     const { retryInitialMs, retryMaximumMs } = this.#options.timing;
     const waitMs = backoffMs(this.#failures, { initialMs: retryInitialMs, maximumMs: retryMaximumMs });
     // Jitter keeps many clients from reconnecting at the same moment.
-    const retryInMs = Math.round(waitMs * (0.5 + this.#components.random.next() / 2));
+    const retryInMs = hasMoved ? 0 : Math.round(waitMs * (0.5 + this.#components.random.next() / 2));
     this.#timer = this.#components.clock.setTimer(() => this.#connect(), retryInMs);
     this.#report({ state: "waiting", retryInMs, error });
   }

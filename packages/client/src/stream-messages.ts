@@ -3,9 +3,10 @@ import { type ErrorCode, parseJson } from "@pi-controller/schema";
 
 /** Kinds that a newer peer adds are ignored. */
 export type Message =
-  | { readonly kind: "hello" | "gap" }
+  | { readonly kind: "hello"; readonly time?: string }
+  | { readonly kind: "gap" }
   | { readonly kind: "changes"; readonly changes: readonly unknown[] }
-  | { readonly kind: "event"; readonly event: unknown }
+  | { readonly kind: "event"; readonly event: { readonly id: string }; readonly transient?: boolean }
   | { readonly kind: "interrupted"; readonly interrupted: boolean; readonly reason: string }
   | { readonly kind: "error"; readonly code: ErrorCode; readonly reason: string; readonly detail: string };
 

@@ -28,7 +28,7 @@ export type StreamStatus = LinkStatus<LiveEvents>;
 export interface StreamGap {
   /**
    * `expired`: the peer no longer has what came after the last position.
-   * `other-log`: another peer answers, or the peer has lost its log; the stream continues with new events.
+   * `other-log`: another peer answers, or the peer has lost its log; the stream continues with the recent events that it has.
    * `dropped`: this client read too slowly.
    */
   readonly reason: "expired" | "other-log" | "dropped";

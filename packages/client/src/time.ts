@@ -24,3 +24,9 @@ export const hostClock: ClientClock = {
 };
 
 export const hostRandom: ClientRandom = { next: () => Math.random() };
+
+/** Not a secret: it only has to differ from the user's other ids. It has 8 to 21 letters and digits. */
+export function randomId(random: ClientRandom): string {
+  const word = () => Math.floor(random.next() * 2 ** 32).toString(36);
+  return `${word()}${word()}${word()}`.padEnd(8, "0");
+}

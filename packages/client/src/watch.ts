@@ -2,6 +2,7 @@
 import { EVENT_STREAM } from "@pi-controller/procedures/route";
 import { backoffMs } from "@pi-controller/runtime/backoff";
 import { MeshError } from "@pi-controller/schema";
+import { EventReplay } from "./event-replay.ts";
 import { isPermanent } from "./problem.ts";
 import type { ProcedureClient } from "./procedure-client.ts";
 import { type Message, messagesOf, type Received } from "./stream-messages.ts";
@@ -48,14 +49,19 @@ export async function* watch(
   let { position } = options;
   let hasConnected = false;
   let failures = 0;
+  const replay = new EventReplay();
   for (;;) {
     try {
-      for await (const { id, message } of await connect(client, request, position, signal)) {
+      const resumption = {
+        lastEventId: position,
+        ...(replay.since !== undefined && { since: replay.since }),
+      };
+      for await (const { id, message } of await connect(client, request, resumption, signal)) {
         // A response alone proves nothing: it may be the page of a proxy.
         hasConnected = true;
         if (failures > 0) onInterruption?.(false, "");
         failures = 0;
-        yield* itemsOf(message, options);
+        if (!replay.isRepeat(message)) yield* itemsOf(message, options);
         if (id === undefined) continue;
         position = id;
         onPosition?.(id);
@@ -73,12 +79,12 @@ export async function* watch(
 async function connect(
   client: ProcedureClient,
   { query, route: { name, path } }: WatchRequest,
-  position: string | undefined,
+  resumption: WatchRequest["query"],
   signal: AbortSignal | undefined,
 ): Promise<AsyncIterable<Received>> {
   const download = { name, http: { method: "GET", path }, mediaType: EVENT_STREAM } as const;
   const options = { timeoutMs: DEAD_AFTER_MS, ...(signal && { signal }) };
-  const { content } = await client.download(download, { ...query, lastEventId: position }, options);
+  const { content } = await client.download(download, { ...query, ...resumption }, options);
   return messagesOf(content);
 }
 

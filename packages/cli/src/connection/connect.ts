@@ -29,7 +29,10 @@ export async function connectTo(
 ): Promise<Client> {
   const { socketPath, token, urls } = connection;
   const [baseUrl = ""] = urls;
-  const { failover, trust } = failoverOf(connection, staysOnNode);
+  const { failover, trust } = failoverOf(connection, {
+    isQuick: streams || repeatable.length > 0,
+    staysOnNode,
+  });
   const transport = {
     fetch: failoverFetch(transportOf(trust, socketPath, keepAlive).fetch, failover, repeatable),
     ...(streams && { WebSocket: failoverSocket(await socketClassOf(trust, socketPath), failover) }),

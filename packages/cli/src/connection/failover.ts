@@ -3,10 +3,12 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import {
   Failover,
+  type FailoverTiming,
   hostClock,
   isAddressUrl,
   isLoopbackUrl,
   NodeDirectory,
+  QUICK_FAILOVER,
   safeNodeUrls,
 } from "@pi-controller/client/failover-parts";
 import type { EntryNode, SessionStatus } from "@pi-controller/schema";
@@ -18,16 +20,19 @@ import { transportOf } from "./transport.ts";
 const CONNECT_TIMEOUT_MS = 2_000;
 /** A node that accepts connections is more often busy than hung. */
 const PROBE_TIMEOUT_MS = 10_000;
+/** For commands of several steps, because another node may not know of the earlier ones yet. */
+const PATIENT_FAILOVER: FailoverTiming = { probeAfterMs: 1_500, patienceMs: PROBE_TIMEOUT_MS };
 /** Bounded, because announcements can be forged. */
 const MAX_DISCOVERED_URLS = 32;
 
 /**
- * @param staysOnNode never move to another node
+ * @param options.staysOnNode never move to another node
+ * @param options.isQuick leave a silent node within a second, as a lease or a stream needs
  * @returns also the trust for all of the command's connections, which follows the mesh's nodes and root while the command runs
  */
 export function failoverOf(
   connection: Connection,
-  staysOnNode = false,
+  { isQuick = false, staysOnNode = false } = {},
 ): { failover: Failover; trust: ServerTrust } {
   const { socketPath, token, urls } = connection;
   const [baseUrl = "", ...others] = urls;
@@ -40,9 +45,10 @@ export function failoverOf(
   };
   const directory = new NodeDirectory(
     {
-      ...transportOf(live, socketPath),
+      // Frequent probes share one connection.
+      ...transportOf(live, socketPath, isQuick),
       clock: hostClock,
-      isListening: (url, signal) => acceptsConnections(url, signal, CONNECT_TIMEOUT_MS),
+      isListening: isQuick ? undefined : (url, signal) => acceptsConnections(url, signal, CONNECT_TIMEOUT_MS),
       discover: !isFixed && canDiscover(connection) ? () => discoverUrls(live) : undefined,
       onStatus,
     },
@@ -55,7 +61,8 @@ export function failoverOf(
       probeTimeoutMs: PROBE_TIMEOUT_MS,
     },
   );
-  return { failover: new Failover({ clock: hostClock, directory }, baseUrl), trust: live };
+  const timing = isQuick ? QUICK_FAILOVER : PATIENT_FAILOVER;
+  return { failover: new Failover({ clock: hostClock, directory }, baseUrl, timing), trust: live };
 }
 
 /** The names and keys by which to find and verify these nodes at new addresses. */

@@ -115,7 +115,7 @@ class Relay {
     try {
       await this.#failover.run(
         async (signal) => this.#printResponse(await this.#post(line, message, signal), id),
-        { signal: cancelled, isRepeatable: false, isMonitored: true },
+        { signal: cancelled, isRepeatable: false, endsWithNode: true },
       );
     } catch (error) {
       if (cancelled.aborted) return;

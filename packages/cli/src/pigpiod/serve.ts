@@ -1,5 +1,4 @@
 import { type Environment, plainText, type Terminal, trappingSignals } from "@pi-controller/cli-kit";
-import { releasePin, renewPin } from "@pi-controller/pins/contract";
 import { type Clock, RateLimiter, systemClock } from "@pi-controller/runtime";
 import { withMesh } from "../connection/mesh-session.ts";
 import { Bridge } from "./bridge.ts";
@@ -17,7 +16,6 @@ const connection = {
   keepAlive: true,
   streams: true,
   retryMaximumMs: 1_000,
-  repeatable: [renewPin, releasePin],
 };
 
 /**

@@ -1,11 +1,21 @@
 import { MeshError, networkErrorCause } from "@pi-controller/schema";
-import type { ClientClock } from "../time.ts";
+import { type ClientClock, hostRandom, randomId } from "../time.ts";
+import { firstResult } from "./first-passing.ts";
 import type { NodeDirectory } from "./node-directory.ts";
 import { wasNeverSent } from "./unsent.ts";
+import { untilAborted } from "./until-aborted.ts";
 
-/** How often the node is probed while a request waits, since a node that loses power closes no connection. */
-const PROBE_EVERY_MS = 1_500;
-/** After this much silence, the node is probed before it gets a change, which could not be sent elsewhere afterwards. */
+export interface FailoverTiming {
+  /** The silence after which the node is probed while something waits for it. One that hangs closes no connection. */
+  readonly probeAfterMs: number;
+  /** How long a probe may stay unanswered before another node is taken. */
+  readonly patienceMs: number;
+}
+
+/** Leaves a silent node after a second, which is in time for a lease of five. */
+export const QUICK_FAILOVER: FailoverTiming = { probeAfterMs: 500, patienceMs: 500 };
+
+/** After this much silence, the node is probed before it gets a change that could not be sent elsewhere afterwards. */
 const RECENT_MS = 5_000;
 
 interface Components {
@@ -17,8 +27,8 @@ interface RunOptions {
   /** The caller's timeout or cancellation. */
   readonly signal: AbortSignal;
   readonly isRepeatable: boolean;
-  /** Whether to probe the node while waiting. By default not for a change, which may be what keeps the node busy. */
-  readonly isMonitored?: boolean;
+  /** Whether to give up when the node is replaced. By default only if it is repeatable, since the node may merely be busy. */
+  readonly endsWithNode?: boolean;
 }
 
 /** One check, shared by all who wait for it. It ends when the last one leaves, so that it does not delay the program's exit. */
@@ -32,27 +42,26 @@ interface Check {
 export class Failover {
   readonly #components: Components;
   readonly #first: string;
+  readonly #timing: FailoverTiming;
+  readonly #id = randomId(hostRandom);
   readonly #onReplaced = new Set<() => void>();
   #current: string;
+  #moves = 0;
   #check: Check | undefined;
   #heardMs: number;
 
   /** @param first the base URL to start with */
-  constructor(components: Components, first: string) {
+  constructor(components: Components, first: string, timing = QUICK_FAILOVER) {
     this.#components = components;
     this.#first = first;
+    this.#timing = timing;
     this.#current = first;
     this.#heardMs = components.directory.hasLearned ? components.clock.monotonic() : Number.NEGATIVE_INFINITY;
   }
 
-  /**
-   * Calls back once when the current node is replaced. Its connections hang if its link is down, so the listener must close them.
-   *
-   * @returns a function that unsubscribes
-   */
-  onReplaced(listener: () => void): () => void {
-    this.#onReplaced.add(listener);
-    return () => void this.#onReplaced.delete(listener);
+  /** The value of `Client-Epoch`, which changes with each move. With it, a pin's node refuses what was stuck in the old node. */
+  get epoch(): string {
+    return `${this.#id}.${this.#moves}`;
   }
 
   /** Translates a URL of the first node to the current node. */
@@ -78,40 +87,62 @@ export class Failover {
    * @throws the request's error; MeshError UNAVAILABLE if its node is not the first one, or was replaced
    */
   async run<T>(request: (signal: AbortSignal) => Promise<T>, options: RunOptions): Promise<T> {
-    const { isRepeatable, signal } = options;
+    const { isRepeatable, signal, endsWithNode = isRepeatable } = options;
     await this.#prepare(options);
     for (;;) {
       signal.throwIfAborted();
-      const node = this.#current;
+      const [node, moves, replaced] = [this.#current, this.#moves, new AbortController()];
+      const stopWatching = this.watch(() => endsWithNode && replaced.abort());
       try {
-        return await this.#attempt(request, options);
+        const result = await request(AbortSignal.any([signal, replaced.signal]));
+        if (this.#moves === moves) this.noteAnswer();
+        return result;
       } catch (error) {
-        this.#heardMs = Number.NEGATIVE_INFINITY;
-        if (this.#current === node) await this.check(signal);
+        if (this.#moves === moves) {
+          this.#heardMs = Number.NEGATIVE_INFINITY;
+          await this.check(signal);
+        }
         if (signal.aborted || error instanceof MeshError) throw error;
-        if (this.#current === node) throw node === this.#first ? error : unreachable(node, error);
+        if (this.#moves === moves) throw node === this.#first ? error : unreachable(node, error);
         if (!isRepeatable && !wasNeverSent(error)) throw interrupted(node, error);
+      } finally {
+        stopWatching();
       }
     }
   }
 
-  /** Checks the node at intervals. @returns a function that stops that */
-  monitor(): () => void {
+  /**
+   * Probes the current node whenever it is silent, until it is replaced.
+   *
+   * @param onReplaced should close the caller's connection, which hangs if the node's link is down
+   * @returns a function that stops watching
+   */
+  watch(onReplaced: () => void): () => void {
     const { clock } = this.#components;
+    const { probeAfterMs } = this.#timing;
     const stopped = new AbortController();
-    const probe = async (): Promise<void> => {
-      await this.check(stopped.signal);
-      if (!stopped.signal.aborted) timer = clock.setTimer(() => void probe(), PROBE_EVERY_MS);
+    const probeIfDue = async (): Promise<void> => {
+      const dueInMs = this.#heardMs + probeAfterMs - clock.monotonic();
+      if (dueInMs <= 0) await this.check(stopped.signal);
+      if (stopped.signal.aborted) return;
+      timer = clock.setTimer(() => void probeIfDue(), dueInMs > 0 ? dueInMs : probeAfterMs);
     };
-    let timer = clock.setTimer(() => void probe(), PROBE_EVERY_MS);
-    return () => {
+    let timer = clock.setTimer(() => void probeIfDue(), probeAfterMs);
+    const stop = (): void => {
+      this.#onReplaced.delete(listener);
       timer.cancel();
       stopped.abort();
     };
+    const listener = (): void => {
+      stop();
+      onReplaced();
+    };
+    this.#onReplaced.add(listener);
+    return stop;
   }
 
   /** Replaces the current node if it is down and another is up. Returns early if the signal aborts. */
-  async check(signal: AbortSignal): Promise<void> {
+  async check(signal: AbortSignal = new AbortController().signal): Promise<void> {
     if (signal.aborted || !this.#components.directory.hasAlternativeTo(this.#current)) return;
     if (this.#check === undefined) {
       const abandoned = new AbortController();
@@ -130,51 +161,25 @@ export class Failover {
     const isInDoubt = clock.monotonic() - this.#heardMs > RECENT_MS;
     const hasFailed = this.#heardMs === Number.NEGATIVE_INFINITY;
     // The caller cannot end this check, or one with a short timeout would never get away from a silent node.
-    if (isRepeatable ? hasFailed : isInDoubt)
-      await untilAborted(this.check(new AbortController().signal), signal);
+    if (isRepeatable ? hasFailed : isInDoubt) await untilAborted(this.check(), signal);
     if (!directory.hasLearned) await untilAborted(directory.refresh(this.#current), signal);
   }
 
-  async #attempt<T>(
-    request: (signal: AbortSignal) => Promise<T>,
-    { isRepeatable, isMonitored = isRepeatable, signal }: RunOptions,
-  ): Promise<T> {
-    const replaced = new AbortController();
-    const unsubscribe = this.onReplaced(() => replaced.abort());
-    const stopMonitoring = isMonitored ? this.monitor() : undefined;
-    try {
-      const result = await request(AbortSignal.any([signal, replaced.signal]));
-      this.noteAnswer();
-      return result;
-    } finally {
-      unsubscribe();
-      stopMonitoring?.();
-    }
-  }
-
-  async #replaceIfDown(signal: AbortSignal): Promise<void> {
+  /** Takes the first node that answers. The current one has a head start. */
+  async #replaceIfDown(abandoned: AbortSignal): Promise<void> {
     const { clock, directory } = this.#components;
-    if ((await directory.isUp(this.#current, signal)) || signal.aborted) return;
-    const next = await directory.findAlternativeTo(this.#current, signal);
-    if (next === undefined || signal.aborted) return;
-    this.#current = next;
+    const node = this.#current;
+    const next = await firstResult(clock, this.#timing.patienceMs, [
+      async (lost) => ((await directory.isUp(node, AbortSignal.any([abandoned, lost]))) ? node : undefined),
+      (lost) => directory.findAlternativeTo(node, AbortSignal.any([abandoned, lost])),
+    ]);
+    if (next === undefined || abandoned.aborted) return;
     this.#heardMs = clock.monotonic();
-    const listeners = [...this.#onReplaced];
-    this.#onReplaced.clear();
-    for (const listener of listeners) listener();
+    if (next === node) return;
+    this.#current = next;
+    this.#moves++;
+    for (const listener of Array.from(this.#onReplaced)) listener();
   }
-}
-
-function untilAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = () => {
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    signal.addEventListener("abort", end);
-    work.then(end, end);
-    if (signal.aborted) end();
-  });
 }
 
 function unreachable(node: string, cause: unknown): MeshError {

@@ -11,7 +11,7 @@ interface Components {
   readonly fetch: ClientFetch;
   readonly clock: ClientClock;
   /** A TCP check, which tells a machine that is off from a busy one long before a probe times out. */
-  readonly isListening?: (url: string, signal: AbortSignal) => Promise<boolean>;
+  readonly isListening?: ((url: string, signal: AbortSignal) => Promise<boolean>) | undefined;
   /** Searches the network when no known address works. Its results are unverified. */
   readonly discover?: (() => Promise<readonly string[]>) | undefined;
   /** Receives the current node's status at each refresh. */
@@ -31,6 +31,8 @@ interface Options {
   readonly probeTimeoutMs: number;
 }
 
+/** Short, since requests are waiting, and any node will do. */
+const HEAD_START_MS = 100;
 const REFRESH_EVERY_MS = 60_000;
 const REFRESH_RETRY_MS = 5_000;
 const DISCOVER_EVERY_MS = 10_000;
@@ -89,7 +91,12 @@ export class NodeDirectory {
   async findAlternativeTo(url: string, signal: AbortSignal): Promise<string | undefined> {
     const { clock, discover } = this.#components;
     const firstOf = (urls: readonly string[]) =>
-      firstPassing(clock, urls, (each, lost) => this.#isUsable(each, AbortSignal.any([signal, lost])));
+      firstPassing(
+        clock,
+        urls,
+        (each, lost) => this.#isUsable(each, AbortSignal.any([signal, lost])),
+        HEAD_START_MS,
+      );
     const known = await firstOf(this.#others(url));
     if (known !== undefined || signal.aborted) return known;
     if (discover === undefined || clock.monotonic() < this.#nextDiscoveryMs) return undefined;

@@ -35,6 +35,9 @@ export interface Mesh extends Caller {
 export interface MeshOptions {
   /** Keep a connection through pauses of a few seconds, which saves TLS handshakes. For commands that poll. */
   readonly keepAlive?: boolean;
-  /** Procedures that are safe to repeat and, like all GET requests, are repeated on another node if theirs goes down. */
+  /**
+   * Procedures that are safe to repeat and, like all GET requests, are repeated on another node if theirs goes down. A command
+   * that names any leaves a silent node within a second.
+   */
   readonly repeatable?: readonly { readonly http?: { readonly method: string; readonly path: string } }[];
 }

@@ -1,7 +1,7 @@
 import { type GpioClient, holdReservation, keepReservation } from "@pi-controller/client";
 import type { GpioView } from "@pi-controller/pins/contract";
 import { gpioView, TOKEN } from "@pi-controller/pins/testing";
-import { seededRandom } from "@pi-controller/runtime";
+import { seededRandom, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -114,6 +114,19 @@ describe("a held reservation", () => {
     pin.failure = undefined;
     await clock.advance(10_000);
     expect([reservation.isHeld, lost]).toEqual([true, []]);
+  });
+
+  it("is kept by renewals that each take half of its lease", async () => {
+    const clock = new VirtualClock();
+    const { gpio } = new OnePin(clock).client();
+    const renew: typeof gpio.renew = async (id, renewal, { timeoutMs = 0 } = {}) => {
+      await sleep(clock, Math.min(timeoutMs, 1_500));
+      if (timeoutMs < 1_500) throw new MeshError("DEADLINE_EXCEEDED", "No response");
+      return gpio.renew(id, renewal);
+    };
+    const reservation = await holdReservation({ gpio: { ...gpio, renew } }, terms, { clock });
+    await clock.advance(30_000);
+    expect(reservation.isHeld).toBe(true);
   });
 
   it("is reported lost once, when its lease expires during an outage", async () => {

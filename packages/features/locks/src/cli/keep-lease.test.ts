@@ -21,7 +21,7 @@ async function keep(renew: (clock: VirtualClock) => Promise<number>) {
 
 it("measures a renewed lease from when the request was sent", async () => {
   const { ends, lost } = await keep((clock) => sleep(clock, 1_000).then(() => TTL_MS));
-  expect(ends.slice(0, 2)).toEqual([16_000, 20_000]);
+  expect(ends.slice(0, 2)).toEqual([15_000, 18_000]);
   expect(lost).toBeUndefined();
 });
 
@@ -34,7 +34,7 @@ it("keeps the lease through a short outage", async () => {
 });
 
 it.each([
-  ["the lease has ended", () => Promise.reject(new MeshError("ABORTED", "Revoked")), 4_000, "Revoked"],
+  ["the lease has ended", () => Promise.reject(new MeshError("ABORTED", "Revoked")), 3_000, "Revoked"],
   ["renewals fail", () => Promise.reject(new MeshError("UNAVAILABLE", "No majority")), 9_000, "No majority"],
   ["a renewal hangs", () => new Promise<number>(() => {}), 9_000, "The node did not respond in time"],
 ])("gives up in time if %s", async (_, renew, atMs, reason) => {

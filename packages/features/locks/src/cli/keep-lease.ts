@@ -9,8 +9,8 @@ interface KeepLeaseComponents {
   readonly onRenewed: (validUntilMs: number) => void;
 }
 
-/** Fractions of the TTL. Renewals begin with two thirds left, and the last quarter is for the command to stop. */
-const RENEW_WITH_LEFT = 2 / 3;
+/** Fractions of the TTL. A renewal has the middle half, which is enough to move to another node. The last quarter is for the command to stop. */
+const RENEW_WITH_LEFT = 3 / 4;
 const GIVE_UP_WITH_LEFT = 1 / 4;
 const RETRY_AFTER = 1 / 30;
 

@@ -24,7 +24,7 @@ export const UI_SOURCES: readonly string[] = [
 ];
 
 export const MANUAL_SOURCES: readonly string[] = [
-  "{docs,firmware-notes,manual/src}/**/*",
+  "{docs,examples,firmware-notes,manual/src}/**/*",
   "*.md",
   "ui/public/icon.svg",
   "ui/src/style/tokens.css",

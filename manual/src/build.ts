@@ -49,6 +49,7 @@ function configure(config: UserConfig): void {
     "docs/monitoring": "monitoring",
     "docs/pictures": "pictures",
     "docs/schemas": "schemas",
+    examples: "examples",
     "ui/public/icon.svg": "icon.svg",
   });
 }

@@ -32,6 +32,7 @@ describe("the manual", () => {
       ...globSync("{monitoring,pictures,schemas}/*", { cwd: join(root, "docs") }).map(
         (path) => site.href + path,
       ),
+      ...globSync("examples/*", { cwd: root }).map((path) => site.href + path),
       ...pages.map(({ url }) => url.href),
       ...pages.flatMap(({ html, url }) => valuesOf("id", html).map((id) => new URL(`#${id}`, url).href)),
     ]);

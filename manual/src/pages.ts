@@ -16,6 +16,7 @@ export const OUTSIDE_PAGES: readonly string[] = [
 
 /** @returns the file's URL relative to the site, or undefined if it is not part of the site, like source code */
 export function urlOf(file: string): string | undefined {
+  if (file.startsWith("examples/")) return file;
   const isOutside = OUTSIDE_PAGES.includes(file);
   if (!isOutside && !file.startsWith("docs/")) return undefined;
   const path = file.replace(/README\.md$/, "index.md").replace(/\.md$/, ".html");

@@ -71,8 +71,7 @@ export function connectionTo(options: ClientOptions) {
     authorization: () => authorizationOf(options.credentials),
     timing: {
       connectTimeoutMs: timeoutMs,
-      retryInitialMs: RETRY_INITIAL_MS,
-      retryMaximumMs: options.retryMaximumMs ?? RETRY_MAXIMUM_MS,
+      retry: { initialMs: RETRY_INITIAL_MS, maximumMs: options.retryMaximumMs ?? RETRY_MAXIMUM_MS },
     },
   });
 

@@ -14,8 +14,7 @@ export interface SocketComponents {
 interface SocketTiming {
   /** How long to wait for the peer's first message. */
   readonly connectTimeoutMs: number;
-  readonly retryInitialMs: number;
-  readonly retryMaximumMs: number;
+  readonly retry: { readonly initialMs: number; readonly maximumMs: number };
 }
 
 export interface SocketLink {
@@ -153,13 +152,10 @@ export class ReconnectingSocket<Live extends { readonly state: "live" }> {
   }
 
   #lost(error: MeshError): void {
-    const hasMoved = this.#socket?.hasMoved === true;
+    const waitMs = this.#socket?.hasMoved ? 0 : backoffMs(++this.#failures, this.#options.timing.retry);
     this.#abandonSocket();
-    this.#failures += 1;
-    const { retryInitialMs, retryMaximumMs } = this.#options.timing;
-    const waitMs = backoffMs(this.#failures, { initialMs: retryInitialMs, maximumMs: retryMaximumMs });
     // Jitter keeps many clients from reconnecting at the same moment.
-    const retryInMs = hasMoved ? 0 : Math.round(waitMs * (0.5 + this.#components.random.next() / 2));
+    const retryInMs = Math.round(waitMs * (0.5 + this.#components.random.next() / 2));
     this.#timer = this.#components.clock.setTimer(() => this.#connect(), retryInMs);
     this.#report({ state: "waiting", retryInMs, error });
   }

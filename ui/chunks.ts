@@ -33,7 +33,9 @@ export function firstPageChunks(): Plugin {
       ? "assets/[name]-[hash].js"
       : "assets/x-[hash].js";
   const assetFileNames = ({ names }: { readonly names: readonly string[] }): string =>
-    names.includes("page.css") ? "assets/page-[hash].css" : "assets/x-[hash][extname]";
+    groups.some((group) => names.includes(`${group.name}.css`))
+      ? "assets/[name]-[hash].css"
+      : "assets/x-[hash][extname]";
   const output = { assetFileNames, chunkFileNames, codeSplitting: { groups } };
   return {
     name: "first-page-chunks",

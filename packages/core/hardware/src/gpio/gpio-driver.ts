@@ -102,7 +102,7 @@ export interface GpioDriver extends Service {
   /**
    * Reads the physical level of a free line, and leaves its direction and pull alone. A Pi's kernel still takes it from a bus.
    *
-   * @returns null if this process holds it
+   * @returns null if this process holds it, or if it is an output that reading could switch off
    * @throws MeshError as `configure`
    */
   peek(line: number): Promise<Level | null>;

@@ -30,7 +30,9 @@ export const showPins = procedure({
       .string()
       .regex(/^\d{1,2}(,\d{1,2}){0,63}$/, "must be GPIO numbers, separated by commas, such as 4,17")
       .optional()
-      .describe("Free pins to read without changing them, such as 4,17; needs the right to reserve pins"),
+      .describe(
+        "Free inputs to read without changing their pulls, such as 4,17; needs the right to reserve pins",
+      ),
   }),
   output: nodeGpioSchema,
   returns: "The header and its limits",

@@ -164,8 +164,12 @@ class GpiodDriver implements GpioDriver {
     if (chip === undefined) throw notStarted();
     if (this.#requests.has(line)) return null;
     const kernel = this.#native();
-    this.#checkFree(kernel, chip, line);
-    const request = new LineRequest(this.#parts(kernel), { chip }, new Map([[line, undefined]]));
+    // Some kernels make an output an input when it is freed.
+    if (this.#checkFree(kernel, chip, line).isOutput) return null;
+    const take = () => new LineRequest(this.#parts(kernel), { chip }, new Map([[line, undefined]]));
+    // On a Pi 5, a pin's input is switched off until it has been set up or freed once.
+    take().close();
+    const request = take();
     try {
       return request.get([line])[0] ?? null;
     } finally {
@@ -233,14 +237,15 @@ class GpiodDriver implements GpioDriver {
   }
 
   /** Must run before any line is requested, because requesting and releasing a line would glitch it. */
-  #checkFree(kernel: GpioKernel, chip: number, line: number): void {
+  #checkFree(kernel: GpioKernel, chip: number, line: number): { readonly isOutput: boolean } {
     this.#lineCount ??= chipInfo(kernel, chip).lines;
     if (!(line >= 0 && line < this.#lineCount)) throw noSuchLine(line, this.#lineCount);
     const info = lineInfoOf(line);
     const errno = kernel.call(chip, calls.lineInfo, info);
     if (errno !== 0) throw gpiodError(errno, `query GPIO${line}`);
-    const { used, consumer } = decodeLineInfo(info);
+    const { used, consumer, isOutput } = decodeLineInfo(info);
     if (used) throw takenElsewhere(line, consumer);
+    return { isOutput };
   }
 
   #undo(steps: readonly (() => void)[]): void {

@@ -82,7 +82,11 @@ describe("GPIO uAPI structs", () => {
       line: 17,
       lineSequence: 5,
     });
-    expect(decodeLineInfo(Buffer.from(fromC.lineInfo, "hex"))).toEqual({ used: true, consumer: "blinky" });
+    expect(decodeLineInfo(Buffer.from(fromC.lineInfo, "hex"))).toEqual({
+      used: true,
+      isOutput: true,
+      consumer: "blinky",
+    });
     expect(decodeChipInfo(Buffer.from(fromC.chipInfo, "hex"))).toEqual({
       name: "gpiochip0",
       label: "pinctrl-bcm2711",

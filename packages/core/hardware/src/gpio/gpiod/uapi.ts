@@ -132,9 +132,17 @@ export function lineInfoOf(line: number): Buffer {
 }
 
 /** @param bytes struct gpio_v2_line_info, filled by the kernel; the consumer is empty when it gave no name */
-export function decodeLineInfo(bytes: Buffer): { readonly used: boolean; readonly consumer: string } {
+export function decodeLineInfo(bytes: Buffer): {
+  readonly used: boolean;
+  readonly isOutput: boolean;
+  readonly consumer: string;
+} {
   const flags = Number(bytes.readBigUInt64LE(2 * NAME_BYTES + 8) & 0xffff_ffffn);
-  return { used: (flags & lineFlags.used) !== 0, consumer: text(bytes, NAME_BYTES) };
+  return {
+    used: (flags & lineFlags.used) !== 0,
+    isOutput: (flags & lineFlags.output) !== 0,
+    consumer: text(bytes, NAME_BYTES),
+  };
 }
 
 export interface LineEvent {

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { type Clock, errorMessage, repeat, type Timer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import type { Context } from "./commands/context.ts";
+import { type Context, refreshLevels } from "./commands/context.ts";
 import { execute } from "./commands/execute.ts";
 import { Handshakes } from "./handshakes.ts";
 import { type Listener, listenOnLoopback } from "./listen.ts";
@@ -57,7 +57,7 @@ export class Bridge {
       options,
       pins,
       sessions: this.#sessions,
-      handshakes: new Handshakes(clock),
+      handshakes: new Handshakes(clock, () => refreshLevels(this.#context)),
       i2c: new Devices(parts, "i2c"),
       spi: new Devices(parts, "spi"),
       edges: new EdgeStream({ ...parts, pins }),

@@ -7,6 +7,8 @@ type Step = "connected" | "read-bank" | "opened-notifications";
 interface Unpaired {
   readonly connectedMs: number;
   step: Step;
+  /** The handshake's reading of the levels, once it has begun. */
+  refreshed?: Promise<void>;
 }
 
 /** A library opens its two connections within this time. */
@@ -22,13 +24,17 @@ const RECHECK_MS = 5;
  * - Python reads the bank and then opens notifications, both on its second connection.
  * - C opens notifications on its second connection, and then reads the bank on the first.
  * - Node-RED sends the same as C, in either order.
+ *
+ * The levels are refreshed once for both halves, because the library and its subscription must start from the same ones.
  */
 export class Handshakes {
   readonly #clock: Clock;
+  readonly #refreshLevels: () => Promise<void>;
   readonly #unpaired = new Map<Session, Unpaired>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, refreshLevels: () => Promise<void>) {
     this.#clock = clock;
+    this.#refreshLevels = refreshLevels;
   }
 
   add(session: Session): void {
@@ -44,7 +50,7 @@ export class Handshakes {
     const own = this.#unpaired.get(session);
     if (own === undefined || session.commands > 1) return false;
     own.step = "read-bank";
-    if (this.#pair(session, "opened-notifications")) return true;
+    const partner = this.#pair(session, "opened-notifications");
     const deadlineMs = own.connectedMs + PARTNER_WAIT_MS;
     while (this.#unpaired.has(session) && this.#find(session, "connected") === undefined) {
       if (this.#clock.monotonic() >= deadlineMs) {
@@ -53,23 +59,34 @@ export class Handshakes {
       }
       await sleep(this.#clock, RECHECK_MS);
     }
+    await this.#refresh(partner ?? own);
     return true;
   }
 
   /** Notes that a session has opened notifications. */
-  onNotifications(session: Session): void {
+  onNotifications(session: Session): Promise<void> {
     const own = this.#unpaired.get(session);
-    if (own?.step === "read-bank") this.#pair(session, "connected");
-    else if (own !== undefined && !this.#pair(session, "read-bank")) own.step = "opened-notifications";
+    if (own === undefined) return this.#refreshLevels();
+    if (own.step === "read-bank") {
+      this.#pair(session, "connected");
+      return this.#refresh(own);
+    }
+    own.step = "opened-notifications";
+    return this.#refresh(this.#pair(session, "read-bank") ?? own);
   }
 
-  /** @returns whether there was a partner at that step */
-  #pair(session: Session, step: Step): boolean {
+  #refresh(first: Unpaired): Promise<void> {
+    return (first.refreshed ??= this.#refreshLevels());
+  }
+
+  /** @returns the partner at that step, if there was one */
+  #pair(session: Session, step: Step): Unpaired | undefined {
     const partner = this.#find(session, step);
-    if (partner === undefined) return false;
+    if (partner === undefined) return undefined;
+    const state = this.#unpaired.get(partner);
     this.#unpaired.delete(session);
     this.#unpaired.delete(partner);
-    return true;
+    return state;
   }
 
   #find(session: Session, step: Step): Session | undefined {

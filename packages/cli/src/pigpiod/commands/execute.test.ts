@@ -228,6 +228,12 @@ describe("notifications", () => {
     expect([callbacks, warnings]).toEqual([[{ gpio: 17, level: 0 }], []]);
   });
 
+  it("start from one reading of the free pins, which the library's bank read shares", async () => {
+    const { node, program } = await startTestBridge();
+    await program();
+    expect(node.peeks).toBe(1);
+  });
+
   it("invent no edge for a pin that has changed between a program's start and its watch, but warn", async () => {
     const { node, program, warnings } = await startTestBridge();
     const { watch, flush, callbacks } = await program();

@@ -12,7 +12,6 @@ import {
   type Handlers,
   pinOf,
   pinsIn,
-  refreshLevels,
   somePermitted,
   userPinOf,
 } from "./context.ts";
@@ -78,11 +77,8 @@ export const levelCommands: Handlers = {
     await latch(pin, level === "high" ? "low" : "high", session);
   },
 
-  async BR1(_request, session, context) {
-    if (!(await context.handshakes.onBankRead(session))) return readBank(session, context);
-    await refreshLevels(context);
-    return context.notifier.levels;
-  },
+  BR1: async (_request, session, context) =>
+    (await context.handshakes.onBankRead(session)) ? context.notifier.levels : readBank(session, context),
   BS1: writeBank("high"),
   BC1: writeBank("low"),
   BR2: () => 0,

@@ -4,16 +4,7 @@ import { inRange } from "../command-error.ts";
 import type { Request } from "../frames.ts";
 import type { RemotePin } from "../remote/remote-pin.ts";
 import type { Session } from "../session.ts";
-import {
-  bitsOf,
-  type Context,
-  forAll,
-  type Handlers,
-  pinsIn,
-  refreshLevels,
-  somePermitted,
-  userPinOf,
-} from "./context.ts";
+import { bitsOf, type Context, forAll, type Handlers, pinsIn, somePermitted, userPinOf } from "./context.ts";
 
 /** pigpio's limits. */
 const MAX_GLITCH_FILTER_US = 300_000;
@@ -21,13 +12,10 @@ const MAX_WATCHDOG_MS = 60_000;
 
 /** Edge notifications, with their filters and watchdogs. */
 export const notificationCommands: Handlers = {
-  async NOIB(_request, session, context) {
-    const { handshakes, notifier, sessions } = context;
-    handshakes.onNotifications(session);
+  async NOIB(_request, session, { handshakes, notifier, sessions }) {
     // The protocol does not say which connection is the library's other one, but that has used no pin yet.
     for (const other of sessions) other.isLibrary ||= other === session || !other.hasUsedHardware;
-    // The subscriber must start from the same levels as the library's bank read, which may come before or after this.
-    await refreshLevels(context);
+    await handshakes.onNotifications(session);
     return notifier.open(session.socket);
   },
 

@@ -52,6 +52,7 @@ export class FakeNode implements RemoteNode {
   isDown = false;
   /** The number of requests that have read pins. */
   reads = 0;
+  peeks = 0;
   /** The responses to reads, which have already been made, wait for this. */
   readDelay: Promise<void> | undefined;
   /** For each input that is wired to an output, that output. */
@@ -117,6 +118,7 @@ export class FakeNode implements RemoteNode {
   }
 
   async peek(gpios: readonly number[]) {
+    this.peeks++;
     this.#requireUp();
     return gpios
       .filter((gpio) => this.#at(gpio) === undefined)

@@ -199,19 +199,25 @@ it("repeats a write with the same idempotency key and a higher epoch", async () 
   ]);
 });
 
-it("repeats the waiting writes of a pin in their order", async () => {
-  const mesh = new FakeMesh();
-  mesh.faults.set(A, "hangs");
-  const landed: unknown[] = [];
-  const send = senderTo(async (url, request) => {
-    const response = await mesh.fetch(url, request);
-    if (request.body === "on") await new Promise((resolve) => setTimeout(resolve, 100));
-    if (request.body !== null) landed.push(request.body);
-    return response;
-  });
-  await outcomeOf(Promise.all(["on", "off"].map((body) => send("PUT", "/api/v2/pins/led", body))));
-  expect(landed).toEqual(["on", "off"]);
-});
+it.for(["PUT /api/v2/pins/led", "POST /api/v2/pins/batch"])(
+  "repeats a waiting %s before a later write",
+  async (first) => {
+    const [method, path] = first.split(" ");
+    const mesh = new FakeMesh();
+    mesh.faults.set(A, "hangs");
+    const landed: unknown[] = [];
+    const send = senderTo(async (url, request) => {
+      const response = await mesh.fetch(url, request);
+      if (request.body === "on") await new Promise((resolve) => setTimeout(resolve, 100));
+      if (request.body !== null) landed.push(request.body);
+      return response;
+    });
+    await outcomeOf(
+      Promise.all([send(method ?? "", path ?? "", "on"), send("PUT", "/api/v2/pins/led", "off")]),
+    );
+    expect(landed).toEqual(["on", "off"]);
+  },
+);
 
 it("leaves a silent node although each call times out before a probe", async () => {
   const { read } = await afterFault("hangs");

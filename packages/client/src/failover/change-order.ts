@@ -43,11 +43,19 @@ export class ChangeOrder {
     const late = all
       .slice(0, all.indexOf(change))
       .filter(
-        (earlier) => earlier.target === change.target && (earlier.hasWaited || earlier.epoch !== epoch),
+        (earlier) => overlap(earlier.target, change.target) && (earlier.hasWaited || earlier.epoch !== epoch),
       );
     if (late.length === 0) return;
     change.hasWaited = true;
     await untilAborted(Promise.all(late.map(({ ended }) => ended)), signal);
     signal.throwIfAborted();
   }
+}
+
+/** A batch may write to any pin. */
+function overlap(one: string, other: string): boolean {
+  return (
+    one === other ||
+    ([one, other].includes("pins/batch") && [one, other].every((each) => each.startsWith("pins/")))
+  );
 }

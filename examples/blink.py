@@ -27,6 +27,8 @@ class Mesh:
     """Talks to one node of a mesh at a time. Threads can share it."""
 
     def __init__(self, url, token, root="root.pem"):
+        if not url.startswith("https://"):
+            raise ValueError(f"The URL must start with https://, or the token would be sent unencrypted: {url}")
         self._http = requests.Session()
         self._http.headers["Authorization"] = f"Bearer {token}"
         # The token goes only to servers that the mesh has certified, whatever the environment says.

@@ -22,10 +22,10 @@ const DATASOURCE = { type: "prometheus", uid: "$datasource" };
 const CHOSEN = 'node=~"$node"';
 const RATIO = { unit: "percentunit", min: 0, max: 1 };
 
-/** A number that turns from green to `color` at one. */
-function count(title: string, query: string, color: string): Panel {
+/** A number that turns from `atZero` to `color` at one. */
+function count(title: string, query: string, color: string, atZero = "green"): Panel {
   const steps = [
-    { color: "green", value: null },
+    { color: atZero, value: null },
     { color, value: 1 },
   ];
   return { title, type: "stat", query, field: { decimals: 0, thresholds: { mode: "absolute", steps } } };
@@ -68,7 +68,7 @@ const overview: Row = {
   title: "Overview",
   lines: [
     [
-      count("Nodes up", 'sum(up{job="pi-controller"})', "green"),
+      count("Nodes up", 'sum(up{job="pi-controller"})', "green", "red"),
       count("Nodes down", 'sum(1 - up{job="pi-controller"})', "red"),
       count("Critical problems", problems("critical"), "red"),
       count("Warnings", problems("warning"), "orange"),

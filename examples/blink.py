@@ -152,7 +152,8 @@ class Mesh:
         if "nodes" not in status:
             raise requests.RequestException(f"{node[0]} does not accept the token")
         for other in status["nodes"]:
-            if urls := [url for url in other["apiUrls"] if url.startswith("https:")]:
+            # The nodes of `npm start` announce plain HTTP, but serve TLS on that port too.
+            if urls := ["https://" + url.partition("://")[2] for url in other["apiUrls"]]:
                 # Prefer an address in our own subnet.
                 self._urls[other["id"]] = max(urls, key=lambda url: url.split(".")[:3] == node[0].split(".")[:3])
         # A node that we have used, and so perhaps left, is tried last.

@@ -33,5 +33,8 @@ export function safeNodeUrls(
   const isVerifiable = (url: string) =>
     url.startsWith("https:") && isAddressUrl(url) && (isRootPinned || PRIVATE.test(hostOf(url)));
   const isSafe = (url: string) => (isLoopbackUrl(url) ? isLoopbackUrl(givenUrl) : isVerifiable(url));
-  return nodes.flatMap((node) => apiUrlsNear(hostOf(givenUrl), node).find(isSafe) ?? []);
+  // Nodes on loopback announce plain HTTP, but serve TLS on that port too.
+  return nodes
+    .flatMap((node) => apiUrlsNear(hostOf(givenUrl), node).find(isSafe) ?? [])
+    .map((url) => (givenUrl.startsWith("https:") ? url.replace(/^http:/, "https:") : url));
 }

@@ -89,7 +89,7 @@ async function issuersOf({ access, dataDirectory }: PeerProcess, node: string) {
   const keyring = passwordKeyring({ trust, hasher: new PasswordHasher({ clock: systemClock() }) });
   const [admin = ""] = trust.view.users.keys();
   const root = rootIssuer(trust.view, await keyring.unlockAuthority(admin, access.password));
-  const chain = trust.view.certificates.values().find((each) => each.node === node)?.certificate ?? "";
+  const chain = [...trust.view.certificates.values()].find((each) => each.node === node)?.certificate ?? "";
   const privateKey = createPrivateKey(readFileSync(join(dataDirectory, "node-authority.key")));
   const { commonName } = readCertificate(chain);
   return {

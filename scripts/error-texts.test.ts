@@ -42,7 +42,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     "packages/core/schema/src/issue-messages.ts",
     "packages/core/schema/src/node-name.ts",
     "packages/features/apps/src/cli/arguments.ts",
-    "packages/features/apps/src/plan/error-lines.ts",
     "packages/features/clusters/src/survey/file-system.ts",
     "packages/features/clusters/src/survey/find-obstacles.ts",
     "ui/src/identity/identity.ts",

@@ -5,6 +5,8 @@ import { type AppsClient, type AppTask, appActions } from "@pi-controller/apps/r
 import { HELPER_SOCKET, helperClient } from "@pi-controller/hosts/helper";
 import { systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { appFile } from "../../packages/features/apps/src/files/index.ts";
+import { stage as stageRevision } from "../../packages/features/apps/src/node/revision-files.ts";
 import { performTask } from "../../packages/features/apps/src/root/task-client.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { installRootPrograms, PROGRAM } from "../support/machines/app-host.ts";
@@ -100,6 +102,28 @@ describe.skipIf(skipWithout(capabilities.machines))("a node that starts an app",
     });
     const { imageIds } = await perform({ kind: "install", ...revision, ...settings });
     expect(Object.keys(imageIds)).toEqual(["renamed"]);
+  });
+
+  it("gives a service's user its private secret, and a new folder that a volume is bound to", async () => {
+    const compose = `${single(`command: sleep 999, user: "$USER_ID", secrets: [key], volumes: ["pages:/pages"]`)}
+secrets: { key: { file: ./key } }
+volumes: { pages: { driver: local, driver_opts: { type: none, o: bind, device: ./pages } } }`;
+    const texts = { "compose.yaml": compose, ".env": "USER_ID=1000", key: "secret" };
+    const files = Object.entries(texts).map(([path, text]) => ({ ...appFile(path, text), mode: "0600" }));
+    const revision = {
+      app: "private",
+      digest: hash("sha256", compose),
+      composeFiles: ["compose.yaml"],
+      profiles: [],
+    };
+    await stageRevision(root(), { ...revision, files });
+    await perform({ kind: "install", ...revision, ...settings });
+    await root().setAppMode({ app: "private", copy, mode: "active" });
+    await perform({ kind: "up", app: "private", waitSeconds: 60, settleSeconds: 1 });
+    expect(await shell("docker exec private-main-1 stat -c '%a %u' /run/secrets/key /pages")).toBe(
+      "600 1000\n755 1000",
+    );
+    await perform({ kind: "remove", app: "private", deleteData: true });
   });
 
   it("starts no container that was created ahead of its data, even after a power cut", async () => {

@@ -34,6 +34,8 @@ export interface TypedEntry {
   readonly key: string;
   readonly line: number;
   readonly value: TypedNode;
+  /** The value's tag, such as `!reset`. */
+  readonly tag?: string;
 }
 
 export interface TypedMap {
@@ -96,6 +98,36 @@ export function parseTypedYaml(typed: string, keys: readonly string[], maxTokens
   const problems = [...messages].map(([line, message]) => ({ line, message }));
   const topKeys = entries.map(({ key }) => key);
   return { text, topKeys, problems, root: problems.length > 0 || isEmpty(root) ? undefined : root };
+}
+
+/** A comment, a quoted text, a bracket or a line break. */
+const FLOW_TOKEN = /(?<=^|[\s,[{])(?:#.*|"(?:[^"\\]|\\[^])*"|(?:'[^']*')+)|[[\]{}\n]/g;
+
+/**
+ * Parses a file that a Go program will judge, such as Compose: every document, without repairs, and as far as it can be read.
+ *
+ * @returns also the line of the first syntax error
+ */
+export function parseGoYaml(typed: string): { roots: TypedNode[]; errorLine: number | undefined } {
+  const read = (text: string) => {
+    const { documents, lineAt } = parseDocuments(text);
+    const converter = new Converter({ keys: [], lineAt, text }, new Set());
+    const error = documents.flatMap(({ errors }) => errors).find(({ code }) => code !== "TAG_RESOLVE_FAILED");
+    const roots = documents.map(({ contents }) => converter.convert(contents, 0));
+    return { roots, errorLine: error && lineAt(error.pos[0]) };
+  };
+  const text = typed.replaceAll(/\r\n?/g, "\n");
+  const strict = read(text);
+  if (strict.errorLine === undefined) return strict;
+  // Unlike the standard, Go's parser lets the lines inside quotes and brackets start in any column.
+  let depth = 0;
+  const loose = read(
+    text.replaceAll(FLOW_TOKEN, (token) => {
+      depth = Math.max(0, depth + Number("[{".includes(token)) - Number("]}".includes(token)));
+      return token === "\n" && depth === 0 ? token : token.replaceAll("\n", "\n".padEnd(33));
+    }),
+  );
+  return loose.errorLine === undefined ? loose : strict;
 }
 
 interface Source {
@@ -166,9 +198,10 @@ class Converter {
       const key = yaml.isScalar(pair.key) ? (pair.key.source ?? "") : "";
       this.#length += key.length;
       const joined = withDecimals(entries.at(-1), pair);
+      const tag = yaml.isNode(pair.value) ? pair.value.tag : undefined;
+      const line = this.#source.lineAt(keyStart);
       if (joined !== undefined) entries[entries.length - 1] = joined;
-      else
-        entries.push({ key, line: this.#source.lineAt(keyStart), value: this.convert(pair.value, keyStart) });
+      else entries.push({ key, line, value: this.convert(pair.value, keyStart), ...(tag && { tag }) });
     }
     return entries;
   }

@@ -46,6 +46,7 @@ export const planHere = procedure({
     ...projectSchema.shape,
     files: appFilesSchema,
     web: webSchema.nullish(),
+    isDeployed: z.boolean().optional(),
     adopt: projectNameSchema.optional(),
   }),
   output: z.object({

@@ -213,7 +213,7 @@ export class AppBackups {
     const saved = this.#components.signedRecordOf?.(record) ?? record;
     const { revision } = saved;
     const whole = await bundleOf(record);
-    const bundle = { ...whole, files: whole.files.map(({ isExecutable, path }) => ({ path, isExecutable })) };
+    const bundle = { ...whole, files: whole.files.map(({ content: _content, ...file }) => file) };
     const used = this.#atStandby(own) ?? own;
     const { isNew, offer } = await keepers.open(used.keeper, { app, id: used.id, password: used.password });
     const trials = isNew ? {} : { ...own.trials };

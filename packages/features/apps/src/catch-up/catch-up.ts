@@ -195,7 +195,14 @@ export class CatchUp {
         ? current.bundle
         : await fetchBundle(this.#components, record, step.signal);
     const { composeFiles, files, profiles } = bundle;
-    const { plan } = await planner.offer({ name, composeFiles, files, profiles, web: revision.web });
+    const { plan } = await planner.offer({
+      name,
+      composeFiles,
+      files,
+      profiles,
+      web: revision.web,
+      isDeployed: true,
+    });
     requireAccepted([plan], (node) => nodes.nameOf(node));
     // The other nodes' digests are not signed, so a stolen one could name an old image.
     const choice = {

@@ -10,7 +10,11 @@ const answers = {
   "apps.files": () => ({
     composeFiles: ["compose.yaml"],
     profiles: [],
-    files: [appFile("bin/start", "#!/bin/sh", true), appFile("compose.yaml", "services:")],
+    files: [
+      appFile("bin/start", "#!/bin/sh", true),
+      appFile("compose.yaml", "services:"),
+      { ...appFile("acme.json", ""), mode: "0600" },
+    ],
     secretFiles: [".env"],
   }),
 };
@@ -22,6 +26,13 @@ it("saves the files, and says how to deploy them", async () => {
   expect(readFileSync(join(folder, "compose.yaml"), "utf8")).toBe("services:");
   expect(statSync(join(folder, "bin/start")).mode & 0o100).toBe(0o100);
   expect(stderr()).toContain("compose.yaml --name wiki\n");
+});
+
+it("saves the files with their permissions, in a private folder", async () => {
+  const folder = join(folderWith("apps", {}), "wiki");
+  await fakeCli(answers).run("files", "wiki", folder);
+  const modes = ["", "acme.json", "compose.yaml"].map((path) => statSync(join(folder, path)).mode & 0o777);
+  expect(modes).toEqual([0o700, 0o600, 0o644]);
 });
 
 it("notes the saved versions for the next deployment", async () => {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   type CommandEnvironment,
@@ -11,7 +11,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { errorMessage } from "@pi-controller/runtime";
 import { type AppFile, appNameSchema, getAppFiles } from "../contract/index.ts";
-import { appFile } from "../files/content.ts";
+import { appFile, modeOf } from "../files/content.ts";
 import { DOWNLOADED_FILE, describeFolder, versionOf } from "../files/folder.ts";
 import { checked } from "./arguments.ts";
 import { filesFlags } from "./flags.ts";
@@ -32,11 +32,11 @@ export async function files(
   if (taken !== undefined && values.overwrite !== true)
     throw new UsageError(`${plainText(taken)} already exists. Add --overwrite, or choose another folder`);
   for (const file of project.files) {
-    await save(join(folder, file.path), file);
+    await save(folder, file);
     terminal.print(`${plainText(join(folder, file.path))}\n`);
   }
   const marks = [(await describeFolder(folder)).id, ...project.files.map(versionOf)];
-  await save(join(folder, DOWNLOADED_FILE), appFile(DOWNLOADED_FILE, `${marks.join("\n")}\n`));
+  await save(folder, appFile(DOWNLOADED_FILE, `${marks.join("\n")}\n`));
   const { composeFiles, secretFiles } = project;
   if (secretFiles.length > 0)
     terminal.note(`Not saved, because they contain secrets: ${plainText(secretFiles.join(", "))}\n`);
@@ -44,12 +44,17 @@ export async function files(
   terminal.note(`To deploy your changes: pictl apps up ${plainText(command.map(quoted).join(" "))}\n`);
 }
 
-async function save(path: string, { content, isExecutable }: AppFile): Promise<void> {
+async function save(folder: string, file: AppFile): Promise<void> {
+  const path = join(folder, file.path);
   try {
+    // Compose files may hold passwords.
+    await mkdir(folder, { recursive: true, mode: 0o700 });
     await mkdir(dirname(path), { recursive: true });
     // A file that exists would keep its mode, and a link would be followed.
     await rm(path, { force: true });
-    await writeFile(path, Buffer.from(content, "base64"), { mode: isExecutable ? 0o700 : 0o600 });
+    await writeFile(path, Buffer.from(file.content, "base64"), { mode: modeOf(file) });
+    // The next deployment sends the mode, so the umask must not change it.
+    await chmod(path, modeOf(file));
   } catch (error) {
     throw new UsageError(plainText(`Cannot write ${path}: ${errorMessage(error)}`), { cause: error });
   }

@@ -45,6 +45,12 @@ export const appFileSchema = z.strictObject({
     )
     .describe("The content, in base64"),
   isExecutable: z.boolean().default(false).describe("Whether the file is a program"),
+  // A default would change the digests of stored bundles.
+  mode: z
+    .string()
+    .regex(/^0[0246]{3}$/, "must be permissions to read and write, such as 0600")
+    .optional()
+    .describe("Who may read and write the file, such as 0600; 0644 by default"),
 });
 export type AppFile = z.infer<typeof appFileSchema>;
 

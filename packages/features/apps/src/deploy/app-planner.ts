@@ -8,11 +8,12 @@ import { choosePolicy, plannedBackupRemarks } from "../backup/policy.ts";
 import { type Bundle, hasSameFiles } from "../bundle.ts";
 import type { AppsComponents } from "../components.ts";
 import type { AppPlan, AppRequest, NodePlan } from "../contract/index.ts";
+import { composeFilesAmong, findReferences } from "../files/index.ts";
 import { withDataChecks } from "../mounts/plan-checks.ts";
 import { checkDomainCertificate } from "../names/domain-certificate.ts";
 import { hostRefusals, urlsOf } from "../names/hosts.ts";
 import { checkReadiness, planHere } from "../node-procedures.ts";
-import { type Candidates, collectOffers, findCandidates, refusedPlan, syntaxErrors } from "../plan/index.ts";
+import { type Candidates, collectOffers, findCandidates, findMistakes, refusedPlan } from "../plan/index.ts";
 import type { NamesPort } from "../ports.ts";
 import type { AppRecord } from "../records.ts";
 import { bundleFor, findRevision, type RunningRevision } from "./revisions.ts";
@@ -146,7 +147,7 @@ function unseenErrors(
 ): NodePlan["refusals"] {
   const isUnread =
     services.length === 0 && refusals.length > 0 && refusals.every(({ cause }) => cause === "node");
-  return isUnread ? syntaxErrors(files.filter(({ path }) => composeFiles.includes(path))) : [];
+  return isUnread ? findMistakes(composeFilesAmong(files, findReferences(composeFiles, files))) : [];
 }
 
 /** @param kept where the app's name has led so far. It is guessed again only if new files no longer have that service */
@@ -166,29 +167,15 @@ async function offersFor(
 /** A node that cannot be asked refuses in its plan. So does one that cannot run apps, which is sent no files. */
 export async function askForPlan(
   { calls }: Pick<AppsComponents, "calls">,
-  {
-    adopt,
-    bundle,
-    name,
-    node,
-    web,
-  }: Pick<AppRequest, "adopt"> & {
-    node: NodeId;
-    name: string;
-    bundle: Bundle;
-    web: Offer["web"] | undefined;
-  },
+  { bundle, ...request }: Omit<z.infer<typeof planHere.input>, keyof Bundle> & { readonly bundle: Bundle },
   call: CallContext,
 ): Promise<Offer> {
   const { composeFiles, files, profiles } = bundle;
+  const { node } = request;
   try {
     const { problem } = await calls.call(checkReadiness, { node }, call);
     if (problem !== null) throw new MeshError("FAILED_PRECONDITION", problem);
-    const offer = await calls.call(
-      planHere,
-      { node, name, composeFiles, profiles, files, web, ...(adopt && { adopt }) },
-      call,
-    );
+    const offer = await calls.call(planHere, { ...request, composeFiles, profiles, files }, call);
     return { ...offer, plan: { ...offer.plan, node } };
   } catch (error) {
     if (!(error instanceof MeshError) || error.code === "PERMISSION_DENIED") throw error;

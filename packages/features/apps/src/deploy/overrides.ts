@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { Bundle, Override } from "../bundle.ts";
 import type { AppFile } from "../contract/index.ts";
-import { appFile, textOf } from "../files/index.ts";
+import { textOf, withContent } from "../files/index.ts";
 import { readEnvFile, variablesOf, withVariable } from "../files/variables.ts";
 
 export interface Overridden {
@@ -31,7 +31,7 @@ export function withOverrides(sent: readonly AppFile[], current: Bundle | undefi
     const isSame =
       isDeepStrictEqual(variablesOf(text), values) &&
       isDeepStrictEqual(linesOf(text), linesOf(textOf(installed)));
-    return isSame ? installed : appFile(file.path, text, file.isExecutable);
+    return isSame ? installed : withContent(file, text);
   });
   return { files, overrides };
 }

@@ -28,6 +28,13 @@ const variablesIn = ({ files }: Bundle) =>
   );
 const pathsIn = ({ files }: Bundle) => files.map(({ path }) => path);
 
+it("keeps the mode of a replaced file, unless a folder sends it", () => {
+  const first = { files: up("A=1").files?.map((file) => ({ ...file, mode: "0600" })) };
+  const fromFolder = { ...up("A=2"), folder: { id: "0000000a", downloaded: [] }, overwrite: true };
+  expect(after(first, up("A=2"), set("A", "3")).files[1]?.mode).toBe("0600");
+  expect(after(first, fromFolder).files[1]?.mode).toBeUndefined();
+});
+
 describe("a folder", () => {
   const [LAPTOP, DESKTOP] = ["0000000a", "0000000b"];
   /** Each word is a line. */

@@ -99,7 +99,7 @@ export async function revisionToReturnTo(
  * @throws MeshError INVALID_ARGUMENT; FAILED_PRECONDITION for a stale folder
  */
 export function bundleFor(request: AppRequest, current: Bundle | undefined): Bundle {
-  const merged = withOverrides(request.files ?? [], current);
+  const merged = withOverrides(withKeptModes(request, current), current);
   const all = [
     ...withoutChoices([...merged.files, ...keptFilesFor(request, current)]),
     ...choicesFileFor(current?.files ?? [], request.mounts),
@@ -136,6 +136,14 @@ export function bundleFor(request: AppRequest, current: Bundle | undefined): Bun
     ...(origins.length > 0 && { origins }),
   };
   return isDeepStrictEqual(bundle, current) ? bundle : { ...bundle, salt: randomBytes(16).toString("hex") };
+}
+
+/** Only a folder knows its files' modes. A private key that is replaced on the page must stay private. */
+function withKeptModes({ files = [], folder }: AppRequest, current: Bundle | undefined): AppFile[] {
+  return files.map((file) => {
+    const mode = current?.files.find(({ path }) => path === file.path)?.mode;
+    return folder === undefined && mode !== undefined ? { mode, ...file } : file;
+  });
 }
 
 /** The current files that a request leaves out, and that the app keeps. */

@@ -133,12 +133,15 @@ describe("a new app", () => {
     await expect(mesh.call(deployApp, ON_A)).rejects.toThrow("sudo pi-controller allow-apps");
   });
 
-  it("has its syntax error named although no node allows apps", async () => {
-    const mesh = await AppMesh.of();
-    mesh.machine("a").isAllowed = false;
-    const files = [appFile("compose.yaml", "services:\n  web:\n    image: a\n   ports: []\n")];
-    await expect(mesh.call(deployApp, { ...ON_A, files })).rejects.toThrow("compose.yaml, line 4");
-  });
+  it.each(["   ports: []", "    prots: []", "    ports: 80"])(
+    "has the faulty line %j named although no node allows apps",
+    async (line) => {
+      const mesh = await AppMesh.of();
+      mesh.machine("a").isAllowed = false;
+      const files = [appFile("compose.yaml", `services:\n  web:\n    image: a\n${line}\n`)];
+      await expect(mesh.call(deployApp, { ...ON_A, files })).rejects.toThrow("compose.yaml, line 4");
+    },
+  );
 
   it("stays listed if it does not become healthy, and is repaired by deploying it again", async () => {
     const mesh = await AppMesh.of();

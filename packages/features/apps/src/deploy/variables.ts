@@ -2,7 +2,7 @@
 import { fieldError, type MeshError } from "@pi-controller/schema";
 import { type Bundle, withoutChoices } from "../bundle.ts";
 import type { AppFile, VariableChange } from "../contract/index.ts";
-import { appFile, secretFilesOf, textOf } from "../files/index.ts";
+import { appFile, secretFilesOf, textOf, withContent } from "../files/index.ts";
 import { isPlainValue, readEnvFile, withVariable } from "../files/variables.ts";
 
 type Files = Pick<Bundle, "composeFiles" | "files">;
@@ -50,7 +50,7 @@ export function withVariables(
     const path = fileFor(change, { composeFiles, files: current });
     const old = current.find((file) => file.path === path);
     const text = withVariable(old === undefined ? "" : textOf(old), change.name, change.value);
-    return [...current.filter((file) => file !== old), appFile(path, text, old?.isExecutable)];
+    return [...current.filter((file) => file !== old), withContent(old ?? appFile(path, ""), text)];
   }, files);
 }
 

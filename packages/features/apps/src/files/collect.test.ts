@@ -33,6 +33,8 @@ services:
     <<: *common
     ports: !reset []
     volumes: [./conf/:/conf, "data:/data", { type: bind, source: c, target: /c }]
+    secrets: [key]
+    configs: [{ source: site }]
 secrets: { key: { file: ./d } }
 configs: { site: { file: e } }`;
     const wanted = [".env", "a.env", "b.env", "c", "conf/deep/x", "d", "e"];
@@ -85,6 +87,23 @@ configs: { site: { file: e } }`;
     ]);
   });
 
+  it("names an empty folder inside a mounted one", async () => {
+    const folder = folderWith({ ...mounting("./a:/a"), "a/x": "" });
+    mkdirSync(join(folder, "a/logs"));
+    expect((await collect(folder)).remarks).toEqual([expect.stringMatching(/^Empty folders .*\.\/a\/logs$/)]);
+  });
+
+  it("does not take an empty path for the whole folder", async () => {
+    const compose =
+      "services: { a: { secrets: [s], volumes: [{ type: bind, target: /a }] } }\nsecrets: { s: { file: '' } }";
+    expect(await pathsIn({ "compose.yaml": compose, private: "" })).toEqual([]);
+  });
+
+  it("takes a seccomp profile", async () => {
+    const compose = "services: { a: { security_opt: [seccomp=./p.json] } }";
+    expect(await pathsIn({ "compose.yaml": compose, "p.json": "" })).toEqual(["p.json"]);
+  });
+
   it("gives up on a folder that links to itself", async () => {
     const folder = folderWith({ ...mounting("./a:/a"), "a/x": "" });
     for (const name of ["one", "two"]) symlinkSync(".", join(folder, "a", name));
@@ -122,4 +141,11 @@ it("secretFilesOf recognises secrets by use, name and content", () => {
   const all = { ...secret, "compose.yaml": "services: { a: { env_file: vars } }", "nginx.conf": "" };
   const files = Object.entries(all).map(([path, text]) => appFile(path, text));
   expect(secretFilesOf(["compose.yaml"], files).map(({ path }) => path)).toEqual(Object.keys(secret));
+});
+
+it("secretFilesOf knows a secret's folder, and secret files that no service ends up with", () => {
+  const compose =
+    "services: { a: { env_file: a } }\nsecrets: { s: { file: b } }\n---\nservices: { a: { env_file: !reset [] } }";
+  const files = [appFile("compose.yaml", compose), appFile("a", ""), appFile("b/c", "")];
+  expect(secretFilesOf(["compose.yaml"], files).map(({ path }) => path)).toEqual(["a", "b/c"]);
 });

@@ -8,11 +8,11 @@ import {
 } from "../contract/index.ts";
 import { IN_USE_FILE, largeFilesIn } from "./adopted-folder.ts";
 import { appFile, inUtf8 } from "./content.ts";
-import { resolvePath } from "./paths.ts";
-import { findReferences, isParsedByCompose, type Reference } from "./references.ts";
+import { looksLikeFile, resolvePath } from "./paths.ts";
+import { findReferences, isParsedByCompose } from "./references.ts";
 
 export type SourceEntry =
-  | { readonly kind: "file"; readonly bytes: number; readonly isExecutable: boolean }
+  | ({ readonly kind: "file"; readonly bytes: number } & Pick<AppFile, "isExecutable" | "mode">)
   | { readonly kind: "folder"; readonly names: readonly string[] };
 
 /** The folder of a Compose file on the user's computer. Paths are relative to it, and it is the empty string. */
@@ -73,12 +73,15 @@ export async function collectFiles(
     );
     const decisive = unseen.filter(({ use }) => use === "compose" || use === "variables");
     if (unseen.length === 0) break;
-    for (const { path } of decisive.length > 0 ? decisive : unseen) {
+    for (const { path, use } of decisive.length > 0 ? decisive : unseen) {
       if (seen.has(path)) continue;
       seen.add(path);
       const entry = await source.inspect(path);
       if (entry?.kind === "file") await selection.addFile(path, entry, isParsedByCompose(path, unseen));
-      else if (entry !== undefined && unseen.some((other) => isMountOf(other, path))) folders.push(path);
+      else if (entry === undefined || decisive.length > 0) continue;
+      else if (entry.names.length > 0) folders.push(path);
+      // Only files are sent, and the node takes such a path for a missing file.
+      else if (use !== "mount" || looksLikeFile(path)) selection.files.push(appFile(`${path}/.keep`, ""));
     }
   }
   const remarks: string[] = [];
@@ -97,6 +100,8 @@ export async function collectFiles(
       `The contents of ./${folder} are not sent to the node, so a new app starts without them: ${problem.replace(/\.$/, "")}.`,
     );
   }
+  const empty = selection.emptyFolders.filter((path) => !seen.has(path)).map((path) => `./${path}`);
+  if (empty.length > 0) remarks.push(`Empty folders are not sent. Put a file into: ${empty.join(", ")}`);
   return {
     files: selection.files.toSorted((one, other) => (one.path < other.path ? -1 : 1)),
     remarks,
@@ -104,12 +109,10 @@ export async function collectFiles(
   };
 }
 
-const isMountOf = (reference: Reference, path: string): boolean =>
-  reference.use === "mount" && reference.path === path;
-
 /** The files to send, kept within the limits. */
 class Selection {
   readonly files: AppFile[] = [];
+  readonly emptyFolders: string[] = [];
   readonly #source: FileSource;
   #bytes = 0;
 
@@ -120,13 +123,13 @@ class Selection {
   /** @throws MeshError if it does not fit */
   async addFile(
     path: string,
-    { bytes, isExecutable }: SourceEntry & { kind: "file" },
+    { bytes, isExecutable, mode }: SourceEntry & { kind: "file" },
     isText = false,
   ): Promise<void> {
     if (this.files.some((file) => file.path === path)) return;
     const problem = this.#problemOf(path, bytes);
     if (problem !== undefined) throw new MeshError("INVALID_ARGUMENT", problem);
-    const file = appFile(path, await this.#source.read(path), isExecutable);
+    const file = { ...appFile(path, await this.#source.read(path), isExecutable), ...(mode && { mode }) };
     this.files.push(isText ? inUtf8(file) : file);
     this.#bytes += bytes;
   }
@@ -136,13 +139,16 @@ class Selection {
     const before = { count: this.files.length, bytes: this.#bytes };
     try {
       const paths = [folder];
+      const empty: string[] = [];
       for (const path of paths) {
         // This also ends a loop of links.
         if (paths.length > 16 * MAX_APP_FILES) throw new MeshError("INVALID_ARGUMENT", TOTAL_LIMIT);
         const entry = await this.#source.inspect(path);
         if (entry?.kind === "file") await this.addFile(path, entry);
+        else if (entry?.names.length === 0) empty.push(path);
         else for (const name of entry?.names ?? []) if (name !== ".git") paths.push(resolvePath(path, name));
       }
+      this.emptyFolders.push(...empty);
       return undefined;
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;

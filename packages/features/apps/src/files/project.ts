@@ -1,5 +1,5 @@
 import { decodeTyped } from "@pi-controller/runtime/typed-text";
-import { parseTypedYaml } from "@pi-controller/runtime/yaml";
+import { parseGoYaml } from "@pi-controller/runtime/yaml";
 import { MeshError, slugOf, wrongFileKind } from "@pi-controller/schema";
 import type { AppFile } from "../contract/index.ts";
 import { type CollectedFiles, collectFiles, defaultComposeFiles, type FileSource } from "./collect.ts";
@@ -39,7 +39,9 @@ async function findComposeFiles(source: FileSource, folderName: string): Promise
   const variables = variablesOf(hasEnv ? decodeTyped(await source.read(".env")) : "");
   const listed = variables.get("COMPOSE_FILE");
   if (listed)
-    return listed.split(variables.get("COMPOSE_PATH_SEPARATOR") || ":").map((path) => resolvePath("", path));
+    return listed
+      .split(variables.get("COMPOSE_PATH_SEPARATOR") || /[:;]/)
+      .map((path) => resolvePath("", path));
   const found = defaultComposeFiles(folder?.kind === "folder" ? folder.names : []);
   if (found.length > 0) return found;
   throw new MeshError(
@@ -55,9 +57,10 @@ function textAt(files: readonly AppFile[], path: string): string {
 
 /** @returns the file's top-level `name`, or the empty string. @throws MeshError if it is another kind of file */
 function declaredName(path: string, text: string, variables: Variables): string {
-  const { root, topKeys } = parseTypedYaml(text, []);
+  const entries = parseGoYaml(text).roots.flatMap((root) => (root.kind === "map" ? root.entries : []));
+  const topKeys = entries.map(({ key }) => key);
   const otherKind = topKeys.includes("services") ? undefined : wrongFileKind(topKeys, "compose");
   if (otherKind !== undefined) throw new MeshError("INVALID_ARGUMENT", `${path} ${otherKind}`);
-  const name = root?.kind === "map" ? root.entries.find(({ key }) => key === "name")?.value : undefined;
+  const name = entries.findLast(({ key }) => key === "name")?.value;
   return name?.kind === "scalar" && name.value !== null ? interpolate(name.text, variables).text : "";
 }

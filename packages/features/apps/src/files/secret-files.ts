@@ -1,6 +1,7 @@
 import type { AppFile } from "../contract/index.ts";
 import { textOf } from "./content.ts";
-import { findReferences } from "./references.ts";
+import { isWithin } from "./paths.ts";
+import { composeFilesAmong, findReferences } from "./references.ts";
 
 export interface SecretFile {
   readonly path: string;
@@ -22,14 +23,18 @@ const SECRET_NAME =
  * such as `.env` and `secrets.yaml`.
  */
 export function secretFilesOf(composeFiles: readonly string[], files: readonly AppFile[]): SecretFile[] {
-  const references = findReferences(composeFiles, files);
-  const publicNames = files
-    .filter((file) => references.some(({ path, use }) => use === "compose" && path === file.path))
-    .flatMap((file) => textOf(file).match(PUBLIC_NAME) ?? []);
+  const references = findReferences(composeFiles, files, { withUnused: true });
+  const publicNames = composeFilesAmong(files, references).flatMap(
+    (file) => textOf(file).match(PUBLIC_NAME) ?? [],
+  );
   return files.flatMap((file) => {
     const { path } = file;
     const text = textOf(file);
-    const uses = references.filter((reference) => reference.path === path).map(({ use }) => use);
+    const uses = references
+      .filter((each) =>
+        each.use === "secret" && each.place === "app" ? isWithin(path, each.path) : each.path === path,
+      )
+      .map(({ use }) => use);
     const hasVariables = uses.includes("variables") || ENV_NAME.test(path);
     const isSecret =
       hasVariables || uses.includes("secret") || SECRET_NAME.test(path) || text.includes("PRIVATE KEY-----");

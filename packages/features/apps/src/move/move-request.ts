@@ -44,7 +44,7 @@ async function survey(
   if (from === to) throw new MeshError("FAILED_PRECONDITION", `App ${name} is already on ${nameOf(to)}`);
   const { bundle, revision } = await requireRevision(components, before, call);
   const [{ plan }, source, dependents] = await Promise.all([
-    askForPlan(components, { node: to, name, bundle, web: revision.web }, call),
+    askForPlan(components, { node: to, name, bundle, web: revision.web, isDeployed: true }, call),
     calls.call(readMountsHere, { node: from, name }, call),
     remarksOnDependents(components, { name, nodes: [from] }, call),
   ]);

@@ -38,7 +38,12 @@ export async function prepareRestore(
   try {
     const revision = preparation.withCurrentSettings(saved, record);
     await requireGenuine(components, revision, input);
-    const { plan } = await planner.offer({ ...revision.bundle, name, web: revision.record.revision.web });
+    const { plan } = await planner.offer({
+      ...revision.bundle,
+      name,
+      web: revision.record.revision.web,
+      isDeployed: true,
+    });
     requireAccepted([plan], (node) => nodes.nameOf(node));
     if (!withoutHostData && apps.get(name).current === undefined) requireAllData(plan, saved.parts);
     // Two instances must not share a repository.

@@ -52,6 +52,7 @@ const serviceSchema = z.looseObject({
   build: z.unknown().optional(),
   platform: text.optional(),
   container_name: text.optional(),
+  user: text.default(""),
   restart: z.string().optional(),
   scale: z.int().optional(),
   ports: z.array(portSchema).default([]),

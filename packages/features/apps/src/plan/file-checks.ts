@@ -3,12 +3,12 @@ import { parseTypedYaml } from "@pi-controller/runtime/yaml";
 import { wrongFileKind } from "@pi-controller/schema";
 import { type AppFile, serviceNameSchema } from "../contract/index.ts";
 import { type Reference, readEnvFile, type SecretFile, textOf, variablesOf } from "../files/index.ts";
-import { syntaxErrors, withLine } from "./error-lines.ts";
+import { findMistakes, withLine } from "./error-lines.ts";
 import { type ComposeApp, type Finding, listed, refusal, remark } from "./facts.ts";
 
 const MAX_SERVICES = 100;
 /** From the parser of older and of newer releases of Compose. */
-const YAML_ERROR = /(?:^|\s)(?:yaml: |go-yaml )/;
+const YAML_ERROR = /(?:^|\s)(?:yaml: |go-yaml )|^services must be a mapping/;
 
 /** Recognises a file that is meant for another command. */
 export function* checkFileKinds(composeFiles: readonly AppFile[]): Generator<Finding> {
@@ -99,9 +99,9 @@ export function explainComposeError(
     secretFiles,
   }: { readonly composeFiles: readonly AppFile[]; readonly secretFiles: readonly SecretFile[] },
 ): Finding {
-  const message = withLine(error.replaceAll(`${folder}/`, ""), composeFiles);
-  const [syntaxError] = YAML_ERROR.test(message) ? syntaxErrors(composeFiles) : [];
-  if (syntaxError !== undefined) return syntaxError;
+  const message = error.replaceAll(`${folder}/`, "");
+  const [mistake] = YAML_ERROR.test(message) ? findMistakes(composeFiles) : [];
+  if (mistake !== undefined) return mistake;
   const [, missing] = /(?:stat|open) ([^\n:]+): no such file or directory/.exec(message) ?? [];
   if (missing !== undefined)
     return refusal("file", `The Compose file needs ${missing}, which is not among the app's files.`);
@@ -109,7 +109,13 @@ export function explainComposeError(
   const broken = secretFiles.find(({ path }) => message.includes(`${path}: `));
   const [, line] = /line (\d+): (?:unexpected character|key cannot)/.exec(message) ?? [];
   if (broken === undefined && line === undefined && !message.includes("unterminated quoted value"))
-    return refusal("file", `Compose rejects the file: ${message.replaceAll(/\s*\n\s*/g, " ")}`);
+    return refusal(
+      "file",
+      (withLine(message, composeFiles) ?? `Compose rejects the file: ${message}`).replaceAll(
+        /\s*\n\s*/g,
+        " ",
+      ),
+    );
   const problem = message.includes("unterminated quoted value")
     ? "has a quote that is never closed"
     : `is invalid${line === undefined ? "" : ` at line ${line}`}`;

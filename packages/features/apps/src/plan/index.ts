@@ -4,7 +4,7 @@ export {
   type Resolution,
   readComposeOutput,
 } from "./compose-config.ts";
-export { syntaxErrors } from "./error-lines.ts";
+export { findMistakes } from "./error-lines.ts";
 export type { ImageFacts, Images, NodeFacts, UsedPort } from "./facts.ts";
 export { createMask, type Mask } from "./masking.ts";
 export { needsOf, type PlanInput, planOnNode, type Revision, refusedPlan } from "./node-plan.ts";

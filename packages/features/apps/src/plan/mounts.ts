@@ -7,8 +7,10 @@ import { type ComposeApp, type Finding, type NodeFacts, refusal, remark } from "
 export type Mount = NodePlan["services"][number]["volumes"][number] & {
   /** The absolute path on the node, for a `folder` or `host` mount. */
   readonly path?: string;
-  /** Set if Docker does not create a missing path. */
+  /** Set if a missing path is not created. */
   readonly mustExist?: boolean;
+  /** Set for a volume that is bound to a folder. Compose makes it absolute only for some options. */
+  readonly device?: string;
 };
 
 /** A service's volumes, bind mounts, and the files of its secrets and configs. */
@@ -35,7 +37,10 @@ function sourceOf(app: ComposeApp, { type, source }: ComposeMount): Source {
   const volume = app.config.volumes[source];
   if (volume === undefined) return { kind: "volume", source };
   const { device, o: options = "" } = volume.driver_opts;
-  if (device !== undefined && /\br?bind\b/.test(options)) return { ...placeOf(app, device), mustExist: true };
+  if (device !== undefined && /\br?bind\b/.test(options)) {
+    const place = placeOf(app, device);
+    return { ...place, mustExist: place.kind === "host", device };
+  }
   // The data of a network share or a plugin is not on the node's disk.
   const isElsewhere = volume.external || device !== undefined || !["", "local"].includes(volume.driver);
   return isElsewhere ? { kind: "external", source: volume.name } : { kind: "volume", source };

@@ -187,7 +187,7 @@ describe("refusals", () => {
     ["another app's folder", webWith("volumes: [/var/lib/pi-controller-apps/db:/x]"), "other apps' data"],
     ["a mount with an unset variable", webWith(`volumes: ["\${DATA}/db:/db"]`), ".env does not set DATA"],
     ["a required variable", webWith(`user: "\${UID:?is needed}"`), "required variable UID"],
-    ["a misspelled field", webWith("prots: []"), "line 2: services.web Additional property prots"],
+    ["a misspelled field", webWith("prots: []"), "line 2: Compose has no setting prots in services.web"],
     ["an empty file", "", "empty compose file"],
     ["a file whose services all have profiles", webWith("profiles: [debug]"), "choose a profile"],
     ["a Kubernetes manifest", "apiVersion: v1\nkind: Pod", "looks like a Kubernetes manifest"],

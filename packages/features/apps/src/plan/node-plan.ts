@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "@pi-controller/schema";
 import type { AppFile, AppMount, NodePlan } from "../contract/index.ts";
 import { largeFilesIn } from "../files/adopted-folder.ts";
-import { findReferences, isWithin, secretFilesOf } from "../files/index.ts";
+import { composeFilesAmong, findReferences, isWithin, secretFilesOf } from "../files/index.ts";
 import { mountRemarks } from "../mounts/checks.ts";
 import { type ComposeConfig, type ComposeService, imageUsersOf, type Resolution } from "./compose-config.ts";
 import { checkNames, checkSubnets, checkVolumeChanges } from "./docker-objects.ts";
@@ -22,6 +22,7 @@ import { checkDroppedData, checkMounts, mountsOf } from "./mounts.ts";
 import { checkPorts, publishedPortsOf } from "./ports.ts";
 import { checkDevices, checkDisk, checkMemory, devicePathsOf } from "./resources.ts";
 import { rootGrantsOf } from "./root-grants.ts";
+import { checkSentFiles } from "./sent-files.ts";
 import { checkWeb, guessWeb, type Web } from "./web.ts";
 
 export interface Revision {
@@ -40,6 +41,8 @@ export interface PlanInput extends Revision {
   readonly mounts?: readonly AppMount[] | undefined;
   /** From checks that the caller has made. */
   readonly findings?: readonly Finding[] | undefined;
+  /** Set for a move, a restore or catching up, where nobody could send other files. */
+  readonly isDeployed?: boolean | undefined;
   /** What the node runs now. */
   readonly previous?: Revision | undefined;
   /** The user's choice; null for none, and undefined to guess. */
@@ -83,9 +86,7 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
   const mask = createMask([...secretFiles, ...oldSecretFiles]);
   const show: Mask = (text) => shorten(mask(text));
   const references = findReferences(input.composeFiles, files);
-  const composeFiles = files.filter((file) =>
-    references.some(({ use, path }) => use === "compose" && path === file.path),
-  );
+  const composeFiles = composeFilesAmong(files, references);
   if (resolution.config === undefined) {
     // These often explain the error better than Compose does.
     const causes = [...checkFileKinds(composeFiles), ...checkReferences(references)];
@@ -121,6 +122,7 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
     ...(before ? checkEnvironment(app, before, { next: secretFiles, old: oldSecretFiles }) : []),
     ...checkVariables(resolution.unsetVariables, composeFiles, secretFiles),
     ...checkMounts(app, node, [...files.map(({ path }) => path), ...largeFilesIn(files)]),
+    ...(input.isDeployed === true ? [] : checkSentFiles(app, node, files, references)),
     ...mountRemarks(input.mounts ?? []).map(remark),
     ...checkPorts(app, node),
   ];

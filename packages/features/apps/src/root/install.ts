@@ -61,7 +61,8 @@ export async function install(
   const last = await readInstallation(access, app);
   const images = await findImages(access, imageUsersOf(parsed), task);
   const subnets = await chooseSubnets(access, config, avoidNetworks, last);
-  const variables = await access.read(`${await findFiles(access, task)}/.env`);
+  const filesFolder = await findFiles(access, task);
+  const variables = await access.read(`${filesFolder}/.env`);
   const labelled = await list(access, "volume", `${APP_LABEL}=${app}`);
   const otherVolumes = (await list(access, "volume")).filter((name) => !labelled.includes(name));
   const { file, upstreamPort, volumes } = createOverride({
@@ -88,7 +89,12 @@ export async function install(
   };
 
   const places = placesOf(app);
-  const newMounts = await findNewMounts(access, places.project, { config, images });
+  const newMounts = await findNewMounts(
+    access,
+    { name: app, folder: places.project, config: parsed },
+    images,
+    filesFolder,
+  );
   const lastFile = await readJson<Override["file"]>(access, places.override);
   if (lastFile !== undefined && changesNetworks(lastFile, file)) {
     const changed = Object.keys(file.networks).filter(

@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { localAccess, type RootAccess } from "@pi-controller/hosts";
-import { describe, expect, it } from "vitest";
+import { assert, describe, expect, it } from "vitest";
+import { readComposeOutput } from "../plan/index.ts";
 import { temporaryFolder } from "../testing/folder-data.ts";
 import { findNewMounts, giveMountsToOwners } from "./mount-owners.ts";
 
@@ -10,11 +11,14 @@ interface Case {
   readonly user?: string;
   readonly source?: string;
   readonly isReadOnly?: boolean;
+  readonly isVolume?: boolean;
+  /** Makes the source a file of the revision. */
+  readonly mode?: number;
 }
 
 /** @returns the owner that `chown` is given, which only root could really run */
 async function ownerGiven(
-  { imageUser = "", isReadOnly = false, source = "data", user = "" }: Case,
+  { imageUser = "", isReadOnly = false, isVolume = false, mode, source = "data", user = "" }: Case,
   project = temporaryFolder(),
 ): Promise<string | undefined> {
   const image = temporaryFolder();
@@ -32,10 +36,18 @@ async function ownerGiven(
     },
   };
   const volumes = [{ type: "bind", source: `${project}/${source}`, target: "/data", read_only: isReadOnly }];
-  const mounts = await findNewMounts(access, project, {
-    config: { services: { web: { user, volumes } } },
-    images: { web: { id: "sha256:1", volumes: [], user: imageUser } },
-  });
+  const output = {
+    services: {
+      web: { user, volumes: isVolume ? [{ type: "volume", source: "v", target: "/v" }] : volumes },
+    },
+    volumes: { v: { driver_opts: { o: "bind", device: `${project}/${source}` } } },
+  };
+  const { config } = readComposeOutput({ config: JSON.stringify(output), messages: "" });
+  assert(config);
+  const revision = temporaryFolder();
+  if (mode !== undefined) writeFileSync(`${revision}/${source}`, "", { mode });
+  const images = { web: { id: "sha256:1", volumes: [], user: imageUser } };
+  const mounts = await findNewMounts(access, { name: "wiki", folder: project, config }, images, revision);
   await giveMountsToOwners(access, project, mounts);
   return owner;
 }
@@ -59,6 +71,17 @@ describe("a relative mount", () => {
     ["it is outside the project", { user: "1000", source: "../elsewhere" }],
   ])("is left to Docker if %s", async (_case, service) => {
     expect(await ownerGiven(service)).toBeUndefined();
+  });
+
+  it("is created for root too if a volume is bound to it", async () => {
+    const project = temporaryFolder();
+    expect(await ownerGiven({ isVolume: true }, project)).toBeUndefined();
+    expect(existsSync(`${project}/data`)).toBe(true);
+  });
+
+  it("belongs to the service's user even if it is read-only, but only if it is a private file", async () => {
+    expect(await ownerGiven({ user: "1000", isReadOnly: true, mode: 0o600 })).toBe("1000");
+    expect(await ownerGiven({ user: "1000", isReadOnly: true, mode: 0o644 })).toBeUndefined();
   });
 
   it("keeps its owner once it exists", async () => {

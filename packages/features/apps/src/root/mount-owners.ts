@@ -1,33 +1,52 @@
-// Gives new relative mounts to the user who runs in the container. Docker would create them for root, and images such as
-// Node-RED's then cannot write their data. With plain Compose, people run `chown` by hand.
-import { resolve } from "node:path";
+// Gives new relative mounts and private files to the user who runs in the container. Docker would create them for root, and
+// images such as Node-RED's then cannot write their data. With plain Compose, people run `chown` by hand.
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
+import { isWithin } from "../files/paths.ts";
+import type { ComposeApp } from "../plan/facts.ts";
+import { mountsOf } from "../plan/mounts.ts";
 import { docker, dockerOn } from "./docker.ts";
 import type { OverrideInput } from "./override.ts";
 
 export interface OwnedMount {
   readonly path: string;
-  /** `UID` or `UID:GID` */
-  readonly owner: string;
+  /** `UID` or `UID:GID`; absent for root. */
+  readonly owner?: string;
 }
 
-/** Lists the writable mounts below the project's folder that do not exist yet, and whose service does not run as root. */
+/**
+ * Lists what Docker would get wrong below the project's folder: new writable mounts and private files whose service does not
+ * run as root, and new folders that a volume is bound to.
+ *
+ * @param filesFolder has the revision's files
+ */
 export async function findNewMounts(
   access: RootAccess,
-  project: string,
-  { config, images }: Pick<OverrideInput, "config" | "images">,
+  app: ComposeApp,
+  images: OverrideInput["images"],
+  filesFolder: string,
 ): Promise<readonly OwnedMount[]> {
+  const findPrivate = async (path: string, ...tests: string[]): Promise<string[]> =>
+    (await access.run("find", [path, "-type", "f", "!", "-perm", "-o=r", ...tests])).stdout.match(/.+/g) ??
+    [];
+  const privateFiles: string[] = [];
+  for (const file of await findPrivate(filesFolder)) {
+    const path = app.folder + file.slice(filesFolder.length);
+    // One that is already private keeps the owner that the app or an adopted folder has given it.
+    if ((await findPrivate(path, "!", "-user", "root")).length === 0) privateFiles.push(path);
+  }
   const mounts: OwnedMount[] = [];
-  for (const [name, { user, volumes = [] }] of Object.entries(config.services)) {
+  for (const service of app.config.services) {
     const paths: string[] = [];
-    for (const { read_only: isReadOnly, source = "", type } of volumes) {
-      const path = resolve(source.replaceAll("$$", "$"));
-      if (type === "bind" && !isReadOnly && path.startsWith(`${project}/`) && !(await access.exists(path)))
-        paths.push(path);
+    for (const { device, isReadOnly, kind, path = "" } of mountsOf(app, service)) {
+      if (kind !== "folder") continue;
+      paths.push(...privateFiles.filter((file) => isWithin(file, path)));
+      if (path === app.folder || (await access.exists(path))) continue;
+      if (device !== undefined) mounts.push({ path });
+      if (!isReadOnly) paths.push(path);
     }
-    const image = images[name];
+    const image = images[service.name];
     if (paths.length === 0 || image === undefined) continue;
-    const owner = await findOwner(access, image.id, user || image.user || "root");
+    const owner = await findOwner(access, image.id, service.user || image.user || "root");
     if (owner !== undefined) mounts.push(...paths.map((path) => ({ path, owner })));
   }
   // A mount inside another one comes later, and so keeps its own owner.
@@ -46,7 +65,8 @@ export async function giveMountsToOwners(
     // A container may have planted a link to a folder of the node.
     if ((await realPathOf(path)) !== (await realPathOf(project)) + path.slice(project.length)) continue;
     if (!(await access.exists(path))) await runChecked(access, "mkdir", ["--parents", path]);
-    await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
+    if (owner !== undefined)
+      await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
   }
 }
 

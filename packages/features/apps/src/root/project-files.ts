@@ -36,18 +36,24 @@ export async function updateProject(
   const realProject = (await runChecked(access, "realpath", [project])).trim();
   const succeeds = async (program: string, ...args: string[]): Promise<boolean> =>
     (await access.run(program, args)).exitCode === 0;
+  const modeAt = (path: string): Promise<string> => runChecked(access, "stat", ["--format=%a", path]);
   const paths = await runChecked(access, "find", [folder, "-type", "f", "-printf", "%P\\n"]);
   for (const path of paths.match(/.+/g) ?? []) {
     const [source, target] = [`${folder}/${path}`, `${realProject}/${path}`];
     const exists = await succeeds("test", "-f", target);
     const last = lastDigest === undefined ? source : `${revisionFolder(app, lastDigest)}/${path}`;
-    if (exists && (await succeeds("cmp", "--silent", source, last))) continue;
+    const isSame = exists && (await succeeds("cmp", "--silent", source, last));
+    if (isSame && (await modeAt(source)) === (await modeAt(last))) continue;
     // A container may have planted a link to a file of the node.
     if ((await runChecked(access, "realpath", ["--canonicalize-missing", target])) !== `${target}\n`) {
       throw new MeshError(
         "FAILED_PRECONDITION",
         `Cannot write ${path}: a symbolic link is in the way in ${project}`,
       );
+    }
+    if (isSame) {
+      await runChecked(access, "chmod", [`--reference=${source}`, target]);
+      continue;
     }
     // Docker creates a folder where a mounted file is missing.
     if ((await succeeds("test", "-d", target)) && !(await succeeds("rmdir", target))) {

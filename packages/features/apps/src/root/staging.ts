@@ -2,6 +2,7 @@
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 import type { AppFile } from "../contract/index.ts";
+import { modeOf } from "../files/content.ts";
 import { requireAllowed } from "./permission.ts";
 import { revisionFolder, STAGING_FOLDER, stagingFolder } from "./places.ts";
 
@@ -22,10 +23,9 @@ export async function stageFiles(
   await runChecked(access, "install", ["--directory", "--mode=0700", STAGING_FOLDER]);
   const isOld = ["-mindepth", "1", "-maxdepth", "1", "-mmin", `+${KEEP_STAGED_MINUTES}`];
   await access.run("find", [STAGING_FOLDER, ...isOld, "-exec", "rm", "-rf", "{}", "+"]);
-  for (const { content, isExecutable, path } of files) {
-    // Containers often run as other users than root. The parent folder keeps the node's users out.
-    const args = [isExecutable ? "0755" : "0644", `${stagingFolder(app, digest)}/${path}`];
-    await runChecked(access, "sh", ["-c", DECODE, "sh", ...args], { input: content });
+  for (const file of files) {
+    const args = [modeOf(file).toString(8).padStart(4, "0"), `${stagingFolder(app, digest)}/${file.path}`];
+    await runChecked(access, "sh", ["-c", DECODE, "sh", ...args], { input: file.content });
   }
 }
 

@@ -1,5 +1,5 @@
 import { type AppFile, appFileSchema } from "@pi-controller/apps/contract";
-import { appFile, textOf } from "@pi-controller/apps/files";
+import { appFile, textOf, withContent } from "@pi-controller/apps/files";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import { Checkbox, Field, MultilineField, useDraft } from "../../../forms/fields.tsx";
 import { FormDialog } from "../../../forms/form.tsx";
@@ -55,7 +55,7 @@ export function FileDialog({ project, path, onChange, onClose }: Properties) {
                 : undefined
             }
             value={textOf(file)}
-            onInput={(text) => setFile(appFile(file.path, text, file.isExecutable))}
+            onInput={(text) => setFile(withContent(file, text))}
           />
         </div>
       ) : (
@@ -63,9 +63,15 @@ export function FileDialog({ project, path, onChange, onClose }: Properties) {
       )}
       <FileChooser
         label="Or choose a file"
-        onChoose={([chosen]) => chosen && setFile({ ...chosen, path: file.path || chosen.path })}
+        onChoose={([chosen]) => chosen && setFile({ ...file, ...chosen, path: file.path || chosen.path })}
       />
       <Checkbox {...field("isExecutable")}>Executable</Checkbox>
+      <Checkbox
+        value={file.mode?.endsWith("0") === true}
+        onChange={(isPrivate) => setFile({ ...file, mode: isPrivate ? "0600" : "0644" })}
+      >
+        Private: only root and the container's main user can read it
+      </Checkbox>
     </FormDialog>
   );
 }

@@ -6,8 +6,8 @@ import { statusByHttps } from "./https-status.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { waitFor } from "./wait.ts";
 
-/** Starts nginx in front of a peer, as docs/guides/proxies.md says: at `/`, and under `/pi/`. */
-export async function startNginx(cleanup: Cleanup, peerUrl: string, port: number): Promise<void> {
+/** Starts nginx in front of a peer, as docs/guides/proxies.md says: at `/`, and under `/pi/`. @param more further directives of its server */
+export async function startNginx(cleanup: Cleanup, peerUrl: string, port: number, more = ""): Promise<void> {
   const directory = cleanup.temporaryDirectory();
   const [key, certificate] = ["key.pem", "certificate.pem"].map((name) => join(directory, name));
   const request = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=proxy"];
@@ -22,6 +22,7 @@ export async function startNginx(cleanup: Cleanup, peerUrl: string, port: number
   const server = `listen 127.0.0.1:${port} ssl;
     ssl_certificate ${certificate};
     ssl_certificate_key ${key};
+    ${more}
     ${locations.join("\n").replaceAll("http://127.0.0.1:8080", peerUrl)}`;
   await runNginx(cleanup, port, server);
 }

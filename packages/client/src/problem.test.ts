@@ -25,6 +25,14 @@ describe("errorOfAnswer", () => {
   });
 
   it.each([
+    [413, /^A proxy.* 413. Raise its upload limit$/],
+    [502, /^A proxy.* 502$/],
+    [403, /^A proxy.* 403$/],
+  ])("attributes status %i without a problem body to a proxy", (status, message) => {
+    expect(errorOfAnswer(status, { error: "foreign" }, null).message).toMatch(message);
+  });
+
+  it.each([
     [404, "NOT_FOUND"],
     [401, "UNAUTHENTICATED"],
     [502, "UNAVAILABLE"],

@@ -22,7 +22,13 @@ export function errorOfAnswer(status: number, body: unknown, retryAfter: string 
   const retryAfterSeconds = retryAfter === null ? Number.NaN : Number(retryAfter);
   const retry = Number.isFinite(retryAfterSeconds) ? { retryAfterMs: retryAfterSeconds * 1_000 } : {};
   if (!isProblem(body)) {
-    return new MeshError(codeFor(status), `The peer responded with status ${status}`, retry);
+    // A peer's errors all have a problem document.
+    const advice = status === 413 ? ". Raise its upload limit" : "";
+    return new MeshError(
+      codeFor(status),
+      `A proxy or another server responded with status ${status}${advice}`,
+      retry,
+    );
   }
   const { code, detail, correlationId, fields, manual, reason } = body;
   return new MeshError(code, detail, {

@@ -10,7 +10,8 @@ services:
     # The pins of a Raspberry Pi, and its buses where they are turned on. What is named has to be there: on other machines,
     # take all of it out.
     devices:
-      - /dev/gpiochip0
+      # Some kernels give the header's chip another number. Then set GPIO_CHIP: see "Container" in the manual.
+      - /dev/${GPIO_CHIP:-gpiochip0}
       # - /dev/i2c-1
       # An I/O expander needs its bus, and the GPIO chip that its overlay in config.txt creates.
       # - /dev/gpiochip2

@@ -164,7 +164,7 @@ print(f"created={works(lambda: os.mknod('bus', stat.S_IFCHR | 0o600, os.makedev(
   });
 
   it("gets the edges of a pin through gpiozero", async () => {
-    const wiring = { deviceFiles: ["/dev/gpiochip0"], gpios: [24] };
+    const wiring = { gpios: [24] };
     await addScript("door", GPIOZERO_BUTTON, { kind: "contact", stream: true, ...wiring });
     await stateOf("door").toMatchObject({ status: "ok", values: { closed: 0 } });
     await machine.run(`echo pull-up > ${PINS}/sim_gpio24/pull`);

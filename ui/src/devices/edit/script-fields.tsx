@@ -34,7 +34,7 @@ export function ScriptFields({ draft }: { readonly draft: DeviceDraft }) {
         label="Device files"
         name="deviceFiles"
         placeholder="none"
-        hint="The command can open only these, such as /dev/i2c-1, /dev/gpiochip0 or /dev/cec0."
+        hint="The command can open only these, such as /dev/i2c-1 or /dev/cec0. For pins, list its GPIOs instead."
         value={values.deviceFiles ?? ""}
         onInput={(deviceFiles) => change({ deviceFiles })}
       />

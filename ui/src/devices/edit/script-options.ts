@@ -64,7 +64,6 @@ export function scriptOptions(
       setting: "gpios",
       label: "GPIOs",
       fallback: "",
-      advanced: !deviceFiles.includes("/dev/gpio"),
       hint: "The pins to reserve for it, such as 23, 24.",
     },
     {

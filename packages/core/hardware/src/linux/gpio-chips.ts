@@ -1,5 +1,5 @@
 import type { Board } from "@pi-controller/schema";
-import type { FileTree } from "./file-tree.ts";
+import { FileTree } from "./file-tree.ts";
 
 type GpioChip = Board["gpioChips"][number];
 
@@ -27,6 +27,13 @@ export async function findGpioChips(files: FileTree): Promise<GpioChip[]> {
     ...(labelled.get(name) ?? (await chipFromDeviceTree(files, name))),
   }));
   return Promise.all(chips);
+}
+
+/** The device file of a Pi header's controller, whose number depends on the kernel. Undefined on other machines. */
+export async function findHeaderChip(root = "/"): Promise<string | undefined> {
+  const labels = Object.values(chipOfCompatible).map(({ label }) => label);
+  const chip = (await findGpioChips(new FileTree(root))).find(({ label }) => labels.includes(label));
+  return chip && `/dev/${chip.name}`;
 }
 
 async function labelledChips(files: FileTree): Promise<Map<string, Omit<GpioChip, "name">>> {

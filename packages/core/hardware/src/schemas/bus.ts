@@ -216,6 +216,9 @@ export function busResourcesOf(deviceFiles: readonly string[], busDevices: reado
   return [...new Set([...busDevices, ...opened])];
 }
 
+/** Where libraries look for the header's GPIO chip. A sandbox has it there, whatever number the kernel has given it. */
+export const HEADER_CHIP = "/dev/gpiochip0";
+
 /** Whether a program with these files can claim pins itself. */
 export function opensGpioChip(deviceFiles: readonly string[] = []): boolean {
   return deviceFiles.some((path) => deviceFileClassOf(path) === "GPIO chip");

@@ -198,7 +198,7 @@ export const deviceSettingsSchema = z.strictObject({
     .array(bcmSchema)
     .max(28)
     .optional()
-    .describe("The GPIOs that the command claims through a GPIO chip among its device files"),
+    .describe("The GPIOs that the command claims. It gets the header's GPIO chip for them"),
   ...sensorSourceSchema.partial().shape,
   gpio: sensorSourceSchema.shape.gpio.describe(
     "The GPIO that it is wired to, such as 17, or the pin of its expander",

@@ -1,12 +1,11 @@
 // Devices of any kind that are connected through a command.
 import { textProblem } from "@pi-controller/device-model/formula";
-import { opensGpioChip } from "@pi-controller/hardware/schemas";
 import { type DeviceSettings, type SettingName, settingsWithScript } from "../contract/index.ts";
 import { invalid, type Surroundings } from "./kind.ts";
 
 /** @throws MeshError INVALID_ARGUMENT that names the field */
 export function checkScript(settings: DeviceSettings, { devices }: Pick<Surroundings, "devices">): void {
-  const { command, deviceFiles, gpios = [], intervalSeconds = 1, kind, source, text } = settings;
+  const { command, intervalSeconds = 1, kind, source, text } = settings;
   if (source !== "command") throw invalid("source", `must be command for a ${kind} with a script`);
   if (settings.unattendedSeconds !== undefined && kind !== "sensor")
     throw invalid("unattendedSeconds", "does not apply to a command, which the output guard cannot reach");
@@ -22,11 +21,6 @@ export function checkScript(settings: DeviceSettings, { devices }: Pick<Surround
   const { staleAfterSeconds, stream } = settings;
   if (staleAfterSeconds !== undefined && (staleAfterSeconds !== null || stream !== true))
     throw invalid("staleAfterSeconds", "must be never for a command, and needs stream: true");
-  if (gpios.length > 0 && !opensGpioChip(deviceFiles))
-    throw invalid(
-      "deviceFiles",
-      "must have a GPIO chip such as /dev/gpiochip0, because the command has gpios",
-    );
   const problem = textProblem(text, (name) => devices().find((device) => device.name === name));
   if (problem !== undefined) throw invalid("text", problem);
 }

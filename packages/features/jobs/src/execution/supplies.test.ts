@@ -1,7 +1,9 @@
 import { MeshError } from "@pi-controller/schema";
 import { expect, it, vi } from "vitest";
 import { triggerJob } from "../contract/index.ts";
+import type { PinsPort } from "../ports.ts";
 import type { SchedulerPorts } from "../scheduler.ts";
+import { specOf } from "../sensors/sensor-job.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
 
 async function meshWith(ports: Partial<SchedulerPorts>): Promise<JobMesh> {
@@ -87,6 +89,20 @@ it("holds a run's pin across a restart, and releases it when the run ends", asyn
   expect(held.size).toBe(0);
   const [counter] = mesh.scheduler("pi-a").metrics();
   expect(counter?.samples).toContainEqual({ labels: { result: "succeeded" }, value: 1 });
+});
+
+it("lends a device's script its pins, and gives it the header's chip", async () => {
+  const hold = vi.fn<PinsPort["hold"]>(async () => ({}));
+  const mesh = await meshWith({
+    pins: { taken: async () => [], hold, resume: async () => ({}), release: async () => undefined },
+  });
+  const hardware = { busDevices: [], serialPorts: [], deviceFiles: [], gpios: [23] };
+  const times = { intervalSeconds: 30, timeoutSeconds: 15 };
+  const command = { sensor: "door", node: mesh.node("pi-a").id, command: "door.py", mode: undefined };
+  await mesh.submit(specOf({ ...command, ...times, ...hardware }, []));
+  await mesh.clock.advance(10_000);
+  expect(mesh.started[0]?.request.deviceFiles).toEqual(["/dev/gpiochip0"]);
+  expect(hold.mock.calls[0]?.[0].needs).toMatchObject({ pins: ["GPIO23"], deviceFiles: ["/dev/gpiochip0"] });
 });
 
 it("releases a run's pin once its process has exited, before the result is stored", async () => {

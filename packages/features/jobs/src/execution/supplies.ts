@@ -1,5 +1,5 @@
 // A run's resources besides its program: input files, secrets, a token for its role, pins and device files.
-import { SCRIPT_PURPOSE } from "@pi-controller/hardware/schemas";
+import { HEADER_CHIP, SCRIPT_PURPOSE } from "@pi-controller/hardware/schemas";
 import { demand } from "@pi-controller/procedures";
 import { abortable, sleep } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
@@ -84,9 +84,17 @@ function roleAccess({ apiUrl, signer }: SupplyComponents, { job, runId }: Supply
   }
 }
 
+/** A device's script claims its pins itself. It gets the header's chip for that, unless it lists a chip. */
+function needsOf({ spec }: AcceptedJob): AcceptedJob["spec"]["needs"] {
+  const { deviceFiles = [], pins = [] } = spec.needs;
+  const needsChip =
+    isSensorJob(spec) && pins.length > 0 && !deviceFiles.some((path) => path.includes("gpiochip"));
+  return needsChip ? { ...spec.needs, deviceFiles: [...deviceFiles, HEADER_CHIP] } : spec.needs;
+}
+
 /** The right is checked before each run, as for pins. */
 function deviceAccess({ evidence }: SupplyComponents, job: AcceptedJob): Supplies {
-  const deviceFiles = deviceFilesOf(job.spec);
+  const deviceFiles = deviceFilesOf({ needs: needsOf(job) });
   if (deviceFiles.length === 0) return {};
   const { signer } = evidence.recallIntent(job.signed.signature);
   if (signer === undefined) {
@@ -125,7 +133,7 @@ async function holdPins(components: SupplyComponents, { job, runId }: SupplyRequ
     throw new MeshError("UNAUTHENTICATED", problem);
   }
   const purpose = isSensorJob(spec) ? `${SCRIPT_PURPOSE}${spec.env[SENSOR_VARIABLE]}` : `job ${spec.name}`;
-  const env = await pins.hold({ id: runId, purpose, needs: spec.needs }, signer);
+  const env = await pins.hold({ id: runId, purpose, needs: needsOf(job) }, signer);
   // Lent pins and whole buses have no sockets, and without any there is no directory to mount.
   return { env, hasPins: Object.keys(env).length > 0 };
 }

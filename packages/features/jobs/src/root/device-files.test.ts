@@ -1,7 +1,7 @@
 import type { UnprivilegedAccess } from "@pi-controller/hosts";
 import { expect, it } from "vitest";
 import { runSpecSchema } from "../runner/run-spec.ts";
-import { inspectDeviceFile } from "./device-files.ts";
+import { inspectDeviceFile, inspectDeviceFiles } from "./device-files.ts";
 
 const BY_ID = "/dev/serial/by-id/usb-1a86_USB2.0-Serial-if00-port0";
 const DRIVERS = `/dev/console         /dev/console    5       1 system:console
@@ -108,4 +108,18 @@ it.each([
 ])("refuses %s", async (_what, device, status, problem) => {
   const access = machine(device, `${CHARACTER}:${status}`);
   await expect(inspectDeviceFile(access, "/dev/hidraw0")).rejects.toThrow(problem);
+});
+
+it.each([
+  [["/dev/gpiochip0"], "/dev/gpiochip11", ["/dev/gpiochip0", "/dev/gpiochip11"]],
+  [["/dev/gpiochip11", "/dev/gpiochip0"], "/dev/gpiochip11", ["/dev/gpiochip0", "/dev/gpiochip11"]],
+  [["/dev/gpiochip0"], "/dev/gpiochip0", ["/dev/gpiochip0"]],
+  [["/dev/gpiochip0"], undefined, ["/dev/gpiochip0"]],
+])("gives %j, where the header's chip is %s, as %j", async (paths, headerChip, expected) => {
+  const device = headerChip ?? "/dev/gpiochip0";
+  const present = machine(device, `${CHARACTER}:fe:b:0:993:gpio:660`);
+  const run: UnprivilegedAccess["run"] = (program, args) =>
+    (args.includes(device) ? present : machine(undefined, "")).run(program, args);
+  const files = await inspectDeviceFiles({ ...present, run }, paths, headerChip);
+  expect(files).toMatchObject(expected.map((path) => ({ path, device })));
 });

@@ -1,5 +1,5 @@
 // Decides which device files a sandbox may get. It trusts only the kernel, and nothing that the peer says.
-import { deviceFileClassOf } from "@pi-controller/hardware/schemas";
+import { deviceFileClassOf, HEADER_CHIP } from "@pi-controller/hardware/schemas";
 import type { UnprivilegedAccess } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
 
@@ -29,6 +29,28 @@ const SERIAL_GROUPS = ["dialout", "plugdev"];
 const DEVICE_GROUPS = [...SERIAL_GROUPS, "audio", "gpio", "i2c", "input", "lp", "spi", "video"];
 const GROUP_READ_WRITE = 0o060;
 const OTHERS_READ_WRITE = 0o006;
+
+/**
+ * Gives the header's chip under both of its names: gpiozero opens number 0, and rpi-lgpio the number that sysfs shows.
+ *
+ * @param headerChip its device file; undefined on a machine that is no Pi
+ * @throws MeshError as `inspectDeviceFile`
+ */
+export async function inspectDeviceFiles(
+  access: UnprivilegedAccess,
+  paths: readonly string[],
+  headerChip = HEADER_CHIP,
+): Promise<DeviceFile[]> {
+  const all = new Set(
+    paths.flatMap((path) => (path === HEADER_CHIP || path === headerChip ? [HEADER_CHIP, headerChip] : path)),
+  );
+  return Promise.all(
+    [...all].map(async (path) => ({
+      ...(await inspectDeviceFile(access, path === HEADER_CHIP ? headerChip : path)),
+      path,
+    })),
+  );
+}
 
 /** @throws MeshError FAILED_PRECONDITION if the device is not connected; PERMISSION_DENIED if a job must not have it */
 export async function inspectDeviceFile(access: UnprivilegedAccess, path: string): Promise<DeviceFile> {

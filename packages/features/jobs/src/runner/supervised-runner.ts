@@ -1,5 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { findHeaderChip } from "@pi-controller/hardware/gpio-chips";
+import { HEADER_CHIP } from "@pi-controller/hardware/schemas";
 import { type Clock, type Logger, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import { hasSupervisor, sendCommand, writeInput } from "./control-pipe.ts";
@@ -57,7 +59,7 @@ export class SupervisedRunner implements Runner {
   }
 
   async hasDeviceFile(path: string): Promise<boolean> {
-    return existsSync(path);
+    return existsSync(path) || (path === HEADER_CHIP && (await findHeaderChip()) !== undefined);
   }
 
   warmUp(): void {

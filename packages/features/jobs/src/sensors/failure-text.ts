@@ -1,5 +1,5 @@
 // Explains why a device's command has failed.
-import { deviceFileClassOf, opensGpioChip } from "@pi-controller/hardware/schemas";
+import { deviceFileClassOf, HEADER_CHIP, opensGpioChip } from "@pi-controller/hardware/schemas";
 import { type LoopLine, MAX_STDOUT_BYTES, MAX_STREAM_BYTES_PER_SECOND } from "./loop-script.ts";
 import type { SensorCommand } from "./sensor-job.ts";
 
@@ -30,8 +30,8 @@ export function failureTextOf(
 }
 
 /** The sandbox makes files vanish that work in the owner's shell, so their errors mislead. Empty if it is not to blame. */
-function adviceOn(error: string, { deviceFiles, serialPorts }: SensorCommand): string {
-  const given = [...deviceFiles, ...serialPorts];
+function adviceOn(error: string, { deviceFiles, gpios, serialPorts }: SensorCommand): string {
+  const given = [...deviceFiles, ...serialPorts, ...(gpios.length > 0 ? [HEADER_CHIP] : [])];
   const missing = error
     .match(/\/dev\/[\w#+./=@-]*\w/g)
     ?.find((path) => deviceFileClassOf(path) !== undefined && !given.includes(path));
@@ -43,8 +43,8 @@ function adviceOn(error: string, { deviceFiles, serialPorts }: SensorCommand): s
     return "Add /dev/gpiomem to its device files";
   if (error.endsWith("[Errno 2] No such file or directory") && !given.some((path) => path.includes("spidev")))
     return "If it uses SPI, add /dev/spidev0.0 to its device files";
-  if (/gpiochip|pin ?factory|GPIO controller/i.test(error) && !opensGpioChip(deviceFiles))
-    return "Add /dev/gpiochip0 to its device files";
+  if (/gpiochip|pin ?factory|GPIO controller/i.test(error) && !opensGpioChip(given))
+    return "List its pins in gpios, or add /dev/gpiochip0 to its device files";
   return /\s['"]?\/(home|root)\//.test(error)
     ? "It cannot see home directories: move the script to /opt"
     : "";

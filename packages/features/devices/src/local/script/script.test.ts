@@ -426,7 +426,6 @@ describe("the settings of a script", () => {
     [{ kind: "button", source: "command" }, "command: is required"],
     [{ kind: "button", ...SCRIPT, text: "hello" }, "text: does not apply"],
     [{ kind: "servo", ...SCRIPT }, "source: does not apply"],
-    [{ kind: "sensor", ...SCRIPT, gpios: [23] }, "must have a GPIO chip"],
     [{ kind: "sensor", ...SCRIPT, deviceFiles: ["/dev/mem"] }, "must be an I2C"],
     [
       { kind: "sensor", ...SCRIPT, deviceFiles: ["/dev/i2c-1"] },

@@ -25,6 +25,7 @@ import { type ContextFactory, endGrants, type Member } from "../member/feature-c
 import { mqttPorts } from "../member/mqtt-ports.ts";
 import { rulesPorts } from "../member/rules-ports.ts";
 import { pageAddressOf } from "../network/page-address.ts";
+import { drivesOwnHeader } from "./machine.ts";
 import { createTemplates } from "./templates.ts";
 
 /** The ports through which these features reach the others. */
@@ -170,11 +171,6 @@ function nameReferences(
       ...(await load()).grantsNaming(components, name),
     }),
   };
-}
-
-/** The settings can point the pins at another GPIO chip, or at the pigpio daemon of another Pi. */
-function drivesOwnHeader({ config: { gpioChip, pigpiod } }: Member): boolean {
-  return !gpioChip && /^(127\.[\d.]+|localhost|\[::1\]):/.test(pigpiod);
 }
 
 /** What such a user has set up goes on, even if its node was off and so missed the takeover. */

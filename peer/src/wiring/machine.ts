@@ -13,6 +13,7 @@ import {
   interfacesFeature,
   machineFeature,
   machineProblemsFeature,
+  overlayReader,
 } from "@pi-controller/machine";
 import type { MeshAddressFeature } from "@pi-controller/mesh-address";
 import { type PinsFeature, pinsFeature } from "@pi-controller/pins";
@@ -36,11 +37,18 @@ interface MachineNeeds {
   readonly mandate: RulesPort["mandate"];
 }
 
-export function createPins({ hardware, network, privateKey }: Member, context: ContextFactory): PinsFeature {
+/** The settings can point the pins at another GPIO chip, or at the pigpio daemon of another Pi. */
+export function drivesOwnHeader({ config: { gpioChip, pigpiod } }: Member): boolean {
+  return !gpioChip && /^(127\.[\d.]+|localhost|\[::1\]):/.test(pigpiod);
+}
+
+export function createPins(member: Member, context: ContextFactory): PinsFeature {
+  const { hardware, network, privateKey } = member;
   return pinsFeature(context(manifests.pins), {
     board: hardware.board,
     machine: hardware.pinMachine,
     network,
+    overlays: drivesOwnHeader(member) ? overlayReader(context(manifests.machine)) : undefined,
     seal: sealOf(privateKey),
   });
 }

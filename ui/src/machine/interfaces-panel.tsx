@@ -3,6 +3,7 @@ import {
   type InterfaceState,
   setInterface,
   showInterfaces,
+  unknownOverlayText,
 } from "@pi-controller/machine/contract";
 import type { NodeView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
@@ -83,6 +84,12 @@ export function InterfacesPanel({ node }: { readonly node: NodeView }) {
             This edits <code>config.txt</code> and keeps a copy of it. After the next restart,{" "}
             {labelOf(chosen)} {chosen.afterRestart ? "no longer works" : `uses ${pinsOf(chosen)}`}.
           </p>
+          {!chosen.afterRestart &&
+            value.unknownOverlays?.map((source) => (
+              <p key={source} class="notice">
+                {unknownOverlayText(source)}
+              </p>
+            ))}
         </PasswordDialog>
       )}
     </Panel>

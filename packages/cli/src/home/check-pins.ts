@@ -1,7 +1,7 @@
 import type { Caller } from "@pi-controller/cli-kit";
 import { bootLevelsOf, bootRefusalOf, bootWarningOf } from "@pi-controller/devices/boot";
 import { pinSettings } from "@pi-controller/devices/contract";
-import { DEVICE_HOLDER } from "@pi-controller/hardware/schemas";
+import { DEVICE_HOLDER, unknownOverlayText } from "@pi-controller/hardware/schemas";
 import { getReservation, showPins } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import type { Plan } from "./plan.ts";
@@ -27,7 +27,9 @@ export async function checkPins(mesh: Caller, plan: Plan, problems: Problems): P
       const holder = await holderOf(mesh, pin?.reservation ?? null);
       if (pin === undefined)
         problems.addField(save, { field, message: `GPIO${gpio} is not on this board's header` });
-      else if (pin.reservedFor !== null) problems.addField(save, { field, message: pin.reservedFor });
+      // Only the node can tell whether an overlay is that of a sensor's own driver.
+      else if (pin.reservedFor !== null && (pin.overlay === undefined || save.spec.chip === undefined))
+        problems.addField(save, { field, message: `GPIO${gpio} is used for ${pin.reservedFor}` });
       else if (holder !== undefined && holder !== DEVICE_HOLDER)
         problems.addField(save, { field, message: `GPIO${gpio} is reserved by ${holder}` });
     }
@@ -38,12 +40,21 @@ export async function checkPins(mesh: Caller, plan: Plan, problems: Problems): P
   }
 }
 
-/** A line for each output that the plan saves, and that can be on while its Pi boots. */
+/** A line for each output that the plan saves, and that can be on while its Pi boots, and for each unknown overlay that a wired device may meet. */
 export async function bootWarningsText(mesh: Caller, plan: Plan): Promise<string> {
   let text = "";
   for (const { header, save } of await outputsOnHeaders(mesh, plan)) {
     const warning = bootWarningOf(save.spec, header);
     if (warning !== undefined) text += `Warning for ${save.spec.name}: ${warning}\n`;
+  }
+  const wired = plan
+    .of(devices)
+    .saves.filter(({ spec }) =>
+      [spec.gpios, ...pinSettings.map((field) => spec[field])].some((pin) => pin !== undefined),
+    );
+  for (const id of new Set(wired.map(({ spec }) => spec.node))) {
+    const { nodeName, unknownOverlays = [] } = (await ifAllowed(mesh.call(showPins, { id }))) ?? {};
+    for (const source of unknownOverlays) text += `Warning for ${nodeName}: ${unknownOverlayText(source)}\n`;
   }
   return text;
 }

@@ -24,7 +24,7 @@ import {
 
 export { type BootLevelsFeature, bootLevelsFeature } from "./boot-levels.ts";
 export { type DoctorPorts, doctorFeature } from "./doctor/feature.ts";
-export { type InterfacesPorts, interfacesFeature } from "./interfaces.ts";
+export { type InterfacesPorts, interfacesFeature, overlayReader } from "./interfaces.ts";
 export { type MachineProblemsPorts, machineProblemsFeature } from "./problems/feature.ts";
 
 export interface MachineContext

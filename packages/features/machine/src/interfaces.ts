@@ -1,6 +1,7 @@
 // Turns the interfaces of a node's GPIO header on and off.
 
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { type BootOverlay, unknownOverlaysOf } from "@pi-controller/hardware/schemas";
 import { NO_HELPER } from "@pi-controller/hosts/helper";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
@@ -24,6 +25,14 @@ export interface InterfacesPorts {
   readonly restart: RestartPort;
 }
 
+/** Reads config.txt at each call, because its owner may edit it at any time. A file that cannot be read must not stop the pins. */
+export function overlayReader({
+  rootClient,
+}: Pick<FeatureContext, "rootClient">): () => Promise<readonly BootOverlay[]> {
+  const root = rootClient(machineActions);
+  return () => root.overlays().catch(() => [{ name: "", source: "config.txt, which cannot be read" }]);
+}
+
 export function interfacesFeature(
   components: InterfacesContext,
   { reservedPins, restart }: InterfacesPorts,
@@ -44,6 +53,7 @@ export function interfacesFeature(
       items,
       restartNeeded: items.some(awaitsRestart),
       simulated: isSimulated,
+      ...unknownOverlaysOf(await root.overlays()),
       ...(hasRoot() ? {} : { obstacle: `Changing interfaces from here needs ${NO_HELPER}` }),
     };
   }

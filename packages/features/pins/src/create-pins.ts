@@ -46,7 +46,10 @@ export interface PinMachine {
 }
 
 export interface PinsComponents
-  extends Pick<PinOwnerComponents, "evidence" | "knowsUser" | "events" | "seal" | "random" | "thefts">,
+  extends Pick<
+      PinOwnerComponents,
+      "evidence" | "knowsUser" | "events" | "overlays" | "seal" | "random" | "thefts"
+    >,
     Pick<AgreedSettingsComponents, "calls" | "signatures" | "signer" | "isMember" | "trust">,
     Pick<GpioUseCaseComponents, "procedures" | "nodes" | "now" | "clock" | "logger"> {
   readonly machine: PinMachine;

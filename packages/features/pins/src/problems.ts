@@ -1,15 +1,21 @@
 // Emergency stops, and faults of this node's pins. None has an `alert`: events report stops and a failed guard.
 import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
-import type { EmergencyStop } from "@pi-controller/hardware/schemas";
+import { type EmergencyStop, overlayAt } from "@pi-controller/hardware/schemas";
 import type { NodeId } from "@pi-controller/schema";
+import { reservationsIn } from "./collections.ts";
 import { originOfStop } from "./contract/unnamed-stops.ts";
 import { KnownStops, type KnownStopsComponents } from "./mesh/known-stops.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
+import type { PinOwnerComponents } from "./owner/components.ts";
 import type { OwnPins } from "./owner/own-pins.ts";
 import type { Reservation } from "./owner/reservation.ts";
+import { gpioOf } from "./resources/resource-text.ts";
 
-interface Components extends KnownStopsComponents, Pick<GpioUseCaseComponents, "nodes"> {
+interface Components
+  extends KnownStopsComponents,
+    Pick<GpioUseCaseComponents, "nodes">,
+    Pick<PinOwnerComponents, "overlays"> {
   readonly pins: Pick<OwnPins, "faults">;
 }
 
@@ -20,7 +26,7 @@ interface NamedNode {
 
 const CAUSES = { user: [], "under-voltage": ["voltage"], "over-temperature": ["temperature"] } as const;
 
-export function pinProblems(components: Components): Problem[] {
+export async function pinProblems(components: Components): Promise<Problem[]> {
   const { network, nodes, pins } = components;
   const self = { id: network.self, name: nodes.nameOf(network.self) };
   const { drivers, guard, reservations = [] } = pins.faults();
@@ -29,7 +35,28 @@ export function pinProblems(components: Components): Problem[] {
     ...(drivers === undefined ? [] : [unusablePins(self, drivers)]),
     ...(guard === undefined ? [] : [failedGuard(self, guard)]),
     ...reservations.map((reservation) => faultyPin(self, reservation)),
+    ...(await contestedPins(components, self)),
   ];
+}
+
+/** Reservations and devices that are older than an overlay on their pin. */
+async function contestedPins({ documents, overlays }: Components, node: NamedNode): Promise<Problem[]> {
+  const records = reservationsIn(documents.node(node.id), node.id).filter(({ state }) => state === "granted");
+  const loaded = records.length === 0 ? [] : ((await overlays?.()) ?? []);
+  return records.flatMap(({ namespace, resource }): Problem | [] => {
+    const overlay = overlayAt(loaded, gpioOf(resource));
+    if (overlay === undefined) return [];
+    return {
+      key: `overlay ${resource}`,
+      severity: "warning",
+      title: `${resource} on ${node.name} is also used by an overlay`,
+      text: `It is reserved, and used for ${overlay.source}. One of the two may not work.`,
+      remedy: "Move its wire to another pin, or remove that line and restart.",
+      page: `pins?${new URLSearchParams({ node: node.id, resource }).toString()}`,
+      manual: "guides/interfaces#pins-that-overlays-use",
+      right: { verb: "list", resource: "gpio", namespace },
+    };
+  });
 }
 
 /** A node also reports the stops that hold it, because a full disk keeps those out of the documents. */

@@ -29,7 +29,12 @@ export function pinChoiceOf(
   { kind, chip, chosen, own, assigned, oneWire }: Situation,
 ): PinChoice {
   const isOneWire = chip?.connection === "1-wire";
-  const offered = freePins(pins, kind, [...own, ...(isOneWire ? oneWire : [])]);
+  // config.txt may load a sensor's driver on a pin.
+  const driver = isOneWire ? "w1-gpio" : "dht11";
+  const prepared = pins.header.flatMap(({ gpio, overlay }) =>
+    chip && overlay?.startsWith(driver) ? (gpio ?? []) : [],
+  );
+  const offered = freePins(pins, kind, [...own, ...prepared, ...(isOneWire ? oneWire : [])]);
   const gpios = offered.map(({ gpio }) => gpio);
   const isHardwarePwm = (gpio: number) =>
     pins.pwm.some((pwm) => pwm.gpio === gpio && pwm.method === "hardware");
@@ -39,7 +44,7 @@ export function pinChoiceOf(
   });
   if (isOneWire) choices.push(["", "Any active 1-Wire bus"]);
   const usual = isOneWire
-    ? [...oneWire, chip.defaults.gpio].find((gpio) => gpios.includes(gpio ?? -1))
+    ? [...oneWire, ...prepared, chip.defaults.gpio].find((gpio) => gpios.includes(gpio ?? -1))
     : undefined;
   const value =
     choices.find(([choice]) => choice === chosen)?.[0] ??

@@ -21,8 +21,10 @@ export const headerPinSchema = z.object({
   kind: z.enum(["gpio", "3v3", "5v", "ground"]),
   gpio: z.int().nullable(),
   functions: z.array(pinFunctionSchema),
-  /** Why the pin cannot be reserved, as a sentence; null if it can. */
+  /** What the board or a line of config.txt uses the pin for, so that it cannot be reserved; otherwise null. */
   reservedFor: z.string().nullable(),
+  /** The overlay in config.txt that has the pin, such as `w1-gpio`. */
+  overlay: z.string().optional(),
   /**
    * The pull at power-up, which also applies after a lease ends with `input`. Null if the board's documentation does not say.
    */
@@ -64,6 +66,8 @@ export const nodeGpioSchema = z.object({
   header: z.array(headerPinSchema),
   /** A caveat about the header, for example on a custom carrier board. */
   note: z.string().optional(),
+  /** The lines of config.txt whose overlays may use any pin; left out if there are none. */
+  unknownOverlays: z.array(z.string()).optional(),
   pwm: z.array(pwmChannelSchema),
   i2cBuses: z.array(z.int()),
   spiDevices: z.array(z.string()),

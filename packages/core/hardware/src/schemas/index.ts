@@ -4,6 +4,7 @@ export * from "./expander.ts";
 export * from "./header.ts";
 export * from "./holder.ts";
 export * from "./off.ts";
+export * from "./overlay.ts";
 export * from "./pin.ts";
 export * from "./reservation.ts";
 export * from "./safety.ts";

@@ -90,7 +90,7 @@ export class DeviceEditor {
 
   /** Reserves nothing. @throws MeshError if saving the device would fail for its wiring */
   async check(record: DeviceRecord, movedFrom: NodeId | undefined): Promise<void> {
-    await this.#checkWiring(record, movedFrom);
+    await this.#checkWiring(record, { movedFrom });
     await this.#checkOffPull(record, { movedFrom });
     if (movedFrom === undefined) checkDeadline(this.#components, record, this.#definitions.records);
     await this.#components.reservations.checkFree(record.name, record);
@@ -240,7 +240,7 @@ export class DeviceEditor {
     const { before, needsRestart, record } = planned;
     if (needsRestart) {
       if (!isMinor(planned)) return { runAlone: () => this.#rewire(planned, change) };
-      await this.#checkWiring(record, undefined, earlier);
+      await this.#checkWiring(record, {}, earlier);
       await bootLevels.withdraw(before, record);
       await reservations.holdAll(record.name, record);
     }
@@ -297,7 +297,7 @@ export class DeviceEditor {
 
   async #rewire(planned: Reconfiguration, { by }: Change): Promise<DeviceRecord> {
     const { before, record } = planned;
-    await this.#checkWiring(record);
+    await this.#checkWiring(record, {});
     await this.#definitions.checkWritable();
     await this.#components.bootLevels.withdraw(before, record);
     const steps = {
@@ -345,7 +345,7 @@ export class DeviceEditor {
     // A device that is moved or restored has been running as it is.
     if ((original ?? movedFrom) === undefined) checkDeadline(this.#components, record, others);
     this.#components.protections.checkNameIsUnblocked(record);
-    await this.#checkWiring(record, movedFrom, earlier);
+    await this.#checkWiring(record, request, earlier);
     if (arrival?.isRestored !== true) await this.#checkOffPull(record, request, earlier);
     if (earlier.length === 0) await this.#definitions.ensureFile();
     try {
@@ -442,7 +442,7 @@ export class DeviceEditor {
 
   async #checkWiring(
     record: DeviceRecord,
-    movedFrom?: NodeId,
+    { arrival, movedFrom }: Pick<Creation, "arrival" | "movedFrom">,
     admitted: readonly DeviceRecord[] = [],
   ): Promise<void> {
     const others = recordsWith(this.#definitions.records, admitted).filter(({ id }) => id !== record.id);
@@ -452,6 +452,8 @@ export class DeviceEditor {
     checkInterlock(this.#components, record, { others, movedFrom });
     await this.#components.reservations.checkDataPin(record.name, record);
     await this.#components.reservations.checkScript(record);
+    const former = this.#definitions.records.find(({ name }) => name === record.name);
+    if (arrival?.isRestored !== true) await this.#components.reservations.checkHeader(record, former);
   }
 
   /** A device may keep the pins that it has, here or on the node that it comes from. */

@@ -13,6 +13,7 @@ import { attemptEach, Reconciler, Subscriptions, type Unsubscribe } from "@pi-co
 import { MeshError } from "@pi-controller/schema";
 import type { SettingName } from "../contract/index.ts";
 import type { DevicePlan, Part, PinTerms } from "../kinds/kind.ts";
+import { ONE_WIRE } from "../kinds/sensor.ts";
 import type { DevicePins, DevicesContext, PinOwner } from "../ports.ts";
 import type { RemoteDrive } from "./cover/drive.ts";
 import type { RemoteSwitch } from "./output/remote-switch.ts";
@@ -62,6 +63,7 @@ interface Components
 }
 
 const NAMESPACE = "devices";
+const USUAL_ONE_WIRE_GPIO = 4;
 const CHANGES_PER_READ = 256;
 
 /** Rights were checked when the device was created. */
@@ -126,6 +128,22 @@ export class Reservations {
     await requireUnreserved(await this.#components.pins.owner(), heldBy(name), `GPIO${gpio}`, "gpio");
   }
 
+  /** Refuses a pin that the board or an overlay uses. @param former the device so far, which keeps the pins that it has */
+  async checkHeader(plan: DevicePlan, former: DevicePlan | undefined): Promise<void> {
+    const kept = former === undefined ? [] : headerPartsOf(former).map(({ settings }) => settings.gpio);
+    const parts = headerPartsOf(plan).filter(({ settings }) => !kept.includes(settings.gpio));
+    const header = parts.length === 0 ? [] : await this.header();
+    for (const part of parts) {
+      const own = overlayOf(part);
+      const isOwn = ({ overlay }: HeaderPin) => own !== undefined && overlay?.startsWith(own) === true;
+      // A 1-Wire sensor without a pin takes any bus, or starts one on the usual pin.
+      const gpio = part.settings.gpio ?? (header.some(isOwn) ? undefined : USUAL_ONE_WIRE_GPIO);
+      const place = header.find((each) => each.gpio === gpio);
+      if (place === undefined || place.reservedFor === null || isOwn(place)) continue;
+      throw inUse(`GPIO${gpio}`, place.reservedFor, part.field ?? "gpio");
+    }
+  }
+
   /** The header as it is now, with each pin's holder. */
   async header(): Promise<readonly HeaderPin[]> {
     return (await (await this.#components.pins.owner()).describe()).header;
@@ -150,10 +168,7 @@ export class Reservations {
     const owner = await this.#components.pins.owner();
     await requireUnreserved(owner, isExempt, resource, field);
     const place = (await owner.describe()).header.find(({ gpio }) => resource === `GPIO${gpio}`);
-    const use = place?.reservedFor ?? place?.bus ?? null;
-    if (use === null) return;
-    const message = `${resource} is used for ${use}`;
-    throw new MeshError("FAILED_PRECONDITION", message, { fields: [{ field, message }] });
+    if (typeof place?.bus === "string") throw inUse(resource, place.bus, field);
   }
 
   /** Gives a device's reservations its new name, and leaves their pins as they are. @throws MeshError as the pins' owner */
@@ -232,6 +247,23 @@ export class Reservations {
       if (!present.some(({ record }) => record.id === id)) this.#listeners.get(id)?.onLost();
     }
   }
+}
+
+function headerPartsOf(plan: DevicePlan): Part[] {
+  return [...partsOf(plan), ...scriptPartsOf(plan)].filter(
+    ({ resource }) => resource.startsWith("GPIO") || resource.startsWith(ONE_WIRE),
+  );
+}
+
+/** The overlay of a sensor's kernel driver, which config.txt may load for it. */
+function overlayOf({ resource, settings }: Part): string | undefined {
+  if (settings.chip === undefined) return undefined;
+  return resource.startsWith(ONE_WIRE) ? "w1-gpio" : "dht11";
+}
+
+function inUse(resource: string, use: string, field: SettingName): MeshError {
+  const message = `${resource} is used for ${use}`;
+  return new MeshError("FAILED_PRECONDITION", message, { fields: [{ field, message }] });
 }
 
 function isOfDevice({ holder }: ReservationRecord): boolean {

@@ -1,4 +1,5 @@
 import { type Column, type CommandOptions, command, type FeatureCli, table } from "@pi-controller/cli-kit";
+import { unknownOverlayText } from "@pi-controller/hardware/schemas";
 import { formatDiskBytes } from "@pi-controller/schema";
 import type * as z from "zod";
 import { hasFailedCheck } from "../contract/doctor-report.ts";
@@ -175,10 +176,12 @@ function interfacesNote({
   items,
   restartNeeded,
   simulated,
+  unknownOverlays = [],
 }: z.infer<typeof showInterfaces.output>): string | null {
   if (items.length === 0) return "This machine has no config.txt, so it has no interfaces to turn on or off";
   const notes = [
     ...(simulated ? ["Simulated: these switches do not change the board's buses."] : []),
+    ...unknownOverlays.map(unknownOverlayText),
     ...(restartNeeded ? ["Restart the node to apply the change: pictl nodes restart NODE"] : []),
   ];
   return notes.join(" ") || null;

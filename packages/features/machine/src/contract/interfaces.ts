@@ -3,6 +3,7 @@ import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { interfaceChangeSchema, interfaceStateSchema } from "./interface-types.ts";
 
+export { unknownOverlayText } from "@pi-controller/hardware/schemas";
 export { headerInterfaces, type InterfaceState } from "./interface-types.ts";
 
 /** Which interfaces of a node are on, such as I2C and SPI. */
@@ -12,6 +13,8 @@ export const nodeInterfacesSchema = z.object({
   /** Whether a change is waiting for the next boot. */
   restartNeeded: z.boolean(),
   simulated: z.boolean(),
+  /** The lines of config.txt whose overlays may use any pin; left out if there are none. */
+  unknownOverlays: z.array(z.string()).optional(),
   /** Why they cannot be changed from here; left out if they can. */
   obstacle: z.string().optional(),
 });
@@ -36,7 +39,7 @@ export const setInterface = procedure({
   summary: "Turn I2C, SPI, hardware PWM, 1-Wire or UART on or off",
   description:
     "Edits the node's `config.txt` and keeps a copy of it. The change takes effect when the machine restarts. An interface " +
-    "cannot be turned on while one of its pins is reserved.",
+    "cannot be turned on while one of its pins is reserved, or used by an overlay.",
   input: z.strictObject({
     id: nodeIdSchema,
     ...interfaceChangeSchema.shape,

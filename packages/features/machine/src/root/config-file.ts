@@ -2,11 +2,13 @@
 import type { RootAccess } from "@pi-controller/hosts";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { Line } from "./config-txt.ts";
 
 export const NO_CONFIG = "This machine has no Raspberry Pi config.txt";
 
 /** Current and older location of the running system's boot partition. */
 const BOOT_DIRECTORIES = ["/boot/firmware", "/boot"];
+const MAX_INCLUDE_DEPTH = 4;
 const BACKUP_SUFFIX = ".pi-controller-backup";
 
 /** Boot levels bypass the root helper's queue of writes, so the file has a queue of its own. */
@@ -30,6 +32,26 @@ export async function readConfig(access: Pick<RootAccess, "read">): Promise<Boot
     return { directory, path, text, model: (await access.read("/proc/device-tree/model")) ?? "" };
   }
   return undefined;
+}
+
+/** The lines of a file, with those of the files that it includes in place of each `include`. */
+export async function linesOf(
+  access: Pick<RootAccess, "read">,
+  { directory, path, text }: Omit<BootConfig, "model">,
+  depth = 0,
+): Promise<readonly Line[]> {
+  if (depth > MAX_INCLUDE_DEPTH) return [];
+  const lines: Line[] = [];
+  for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
+    const name = /^\s*include\s+([^\s#]+)/.exec(line)?.[1];
+    if (name === undefined) lines.push({ text: line, place: `line ${index + 1} of ${path}` });
+    else {
+      const file = { directory, path: `${directory}/${name}` };
+      const content = (await access.read(file.path)) ?? "";
+      lines.push(...(await linesOf(access, { ...file, text: content }, depth + 1)));
+    }
+  }
+  return lines;
 }
 
 /**

@@ -15,6 +15,8 @@ const MODEL_FILTERS: Readonly<Record<string, RegExp>> = {
   pi2: /Pi 2 /,
   pi3: /(Pi|Module) 3/,
   "pi3+": /(Pi|Module) 3 .*Plus/,
+  cm3: /Module 3/,
+  "cm3+": /Module 3 .*Plus/,
   pi4: /(Pi|Module) 4/,
   pi400: /Pi 400/,
   cm4: /Module 4(?!S)/,
@@ -28,25 +30,41 @@ export function matchesFilter(model: string, filter: string): boolean {
   return MODEL_FILTERS[filter]?.test(model) ?? false;
 }
 
+export interface Line {
+  readonly text: string;
+  /** Such as `line 4 of /boot/firmware/config.txt`. */
+  readonly place: string;
+}
+
 /**
- * The settings that the firmware applies on a board, in order and without comments. Sections that depend on anything but
- * the model, such as a serial number or a pin's level, are left out.
+ * The settings that the firmware may apply on a board, in order and without comments. Those are not certain whose section
+ * depends on anything but the model, such as a serial number or a pin's level.
  *
  * @param model as written in the device tree, such as `Raspberry Pi 4 Model B Rev 1.4`
  */
-export function effectiveLines(text: string, model: string): readonly string[] {
-  let [isForModel, isConditional] = [true, false];
-  const lines: string[] = [];
-  for (const line of settingLines(text)) {
-    const filter = /^\[(.*)\]/.exec(line)?.[1]?.toLowerCase();
-    if (filter === undefined) {
-      if (isForModel && !isConditional) lines.push(line);
-    } else if (filter === "all") [isForModel, isConditional] = [true, false];
+export function applicableLines(
+  lines: readonly Line[],
+  model: string,
+): readonly (Line & { readonly isCertain: boolean })[] {
+  let [isForModel, isNone, isCertain] = [true, false, true];
+  return lines.flatMap(({ place, text: whole }) => {
+    const [text] = settingLines(whole);
+    if (text === undefined) return [];
+    const filter = /^\[(.*)\]/.exec(text)?.[1]?.toLowerCase();
+    if (filter === undefined) return isForModel && !isNone ? { text, place, isCertain } : [];
+    if (filter === "all") [isForModel, isNone, isCertain] = [true, false, true];
+    else if (filter === "none") isNone = true;
     // A model filter replaces the previous one, but filters of different kinds add up.
     else if (/^(pi|cm)\d/.test(filter)) isForModel = matchesFilter(model, filter);
-    else isConditional = true;
-  }
-  return lines;
+    else isCertain = false;
+    return [];
+  });
+}
+
+/** The settings that the firmware is certain to apply. See `applicableLines`. */
+export function effectiveLines(text: string, model: string): readonly string[] {
+  const lines = text.split("\n").map((line) => ({ text: line, place: "" }));
+  return applicableLines(lines, model).flatMap((line) => (line.isCertain ? line.text : []));
 }
 
 /** Splits the file into the user's text and the settings in our block. */

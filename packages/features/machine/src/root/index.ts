@@ -11,6 +11,7 @@ import { interfaceChangeSchema } from "../contract/interface-types.ts";
 import { readBootLevels, writeBootLevels } from "./boot-levels.ts";
 import { readInterfaces, setInterface } from "./interfaces.ts";
 import { blinkLed, isBlinking } from "./led.ts";
+import { readOverlays } from "./overlays.ts";
 import { simulation } from "./simulation.ts";
 import { protectSystem, systemProtection } from "./system-protection.ts";
 
@@ -37,6 +38,8 @@ export const machineActions = defineRootActions(
     }),
     /** The state of the GPIO header's interfaces; empty on a machine without a config.txt. */
     interfaces: unprivilegedAction(readInterfaces),
+    /** The overlays that config.txt loads, with their pins. */
+    overlays: unprivilegedAction(readOverlays),
     /**
      * Turns an interface on or off in config.txt, which takes effect at the next boot.
      *

@@ -138,6 +138,28 @@ describe("interfaces in config.txt", () => {
     expect(await files.read(CONFIG)).toBe("dtoverlay=pwm,pin=12,func=4\n");
   });
 
+  it.each([
+    ["pwm", "dtoverlay=hifiberry-dacplus", 18],
+    ["pwm", "dtoverlay=audremap,pins_18_19", 18],
+    ["i2c", "dtoverlay=gpio-shutdown", 3],
+    ["1-wire", "dtoverlay=dht11", 4],
+    ["spi", "dtoverlay=uart4", 8],
+    ["uart", "dtoverlay=gpio-fan,gpiopin=14", 14],
+  ] as const)("refuses %s beside %s, and names that line", async (name, line, gpio) => {
+    await write(CONFIG, `[all]\n${line}\n`);
+    await expect(set(name, true)).rejects.toThrow(
+      `GPIO${gpio}, which is used for "${line}" in line 2 of ${CONFIG}`,
+    );
+    expect(await files.read(CONFIG)).toBe(`[all]\n${line}\n`);
+  });
+
+  it("turns a bus on beside the overlays of chips that are on it", async () => {
+    await write(CONFIG, "dtoverlay=mcp2515-can0\ndtoverlay=hifiberry-dacplus\ndtoverlay=i2c-rtc,ds3231\n");
+    await set("spi", true);
+    await set("i2c", true);
+    expect(await configured()).toEqual(["i2c", "spi"]);
+  });
+
   it("updates a line in the card file that would undo the change, but adds none", async () => {
     await write(CARD_FILE, "name: pi-a\r\nI2C: no\r\n#spi: yes\r\n");
     await set("i2c", true);

@@ -4,12 +4,14 @@ import { MeshError } from "@pi-controller/schema";
 import {
   headerInterfaces,
   type InterfaceChange,
+  type InterfaceName,
   type InterfaceState,
   interfaceNames,
 } from "../contract/interface-types.ts";
-import { type BootConfig, editConfig, readConfig, requireUtf8 } from "./config-file.ts";
+import { type BootConfig, editConfig, linesOf, readConfig, requireUtf8 } from "./config-file.ts";
 import { effectiveLines, splitBlock, withBlock } from "./config-txt.ts";
 import { type InterfaceSetting, interfaceSetting, isEnabledBy } from "./interface-settings.ts";
+import { overlaysIn } from "./overlays.ts";
 import { findPlace, settingsFile } from "./system-protection.ts";
 
 type Reading = Pick<RootAccess, "read" | "exists" | "run">;
@@ -47,7 +49,7 @@ export async function setInterface(access: RootAccess, change: InterfaceChange):
  * Turns an interface on or off in config.txt, after saving a copy of that file. The user's own lines stay as they are.
  *
  * @returns whether the file was changed
- * @throws MeshError FAILED_PRECONDITION without a config.txt in UTF-8, or if one of the user's lines keeps the interface on
+ * @throws MeshError FAILED_PRECONDITION without a config.txt in UTF-8, or if one of the user's lines keeps the interface on, or has one of its pins
  */
 export function configureInterface(access: RootAccess, change: InterfaceChange): Promise<boolean> {
   return editConfig(access, { backUp: true }, (config) => withInterface(access, config, change));
@@ -62,6 +64,7 @@ async function withInterface(
   const setting = interfaceSetting(name, model);
   const current = isEnabledBy(await linesInEffect(access, config, text), setting);
   if ((current ?? (await isActive(access, setting))) === enabled) return text;
+  if (enabled) await requireNoOverlay(access, config, name);
 
   const { userText, block } = splitBlock(text);
   const overlay = (await linesInEffect(access, config, userText)).find((line) => setting.overlay?.test(line));
@@ -95,17 +98,19 @@ async function updatedCardFile(
 }
 
 /** Includes the settings of the files that `text` names with `include`. */
-async function linesInEffect(
-  access: Reading,
-  { directory, model }: BootConfig,
-  text: string,
-): Promise<readonly string[]> {
-  const parts: string[] = [];
-  for (const line of text.split("\n")) {
-    const file = /^include\s+(\S+)/.exec(line)?.[1];
-    parts.push(file === undefined ? line : ((await access.read(`${directory}/${file}`)) ?? ""));
+async function linesInEffect(access: Reading, config: BootConfig, text: string): Promise<readonly string[]> {
+  const lines = await linesOf(access, { ...config, text });
+  return effectiveLines(lines.map((line) => line.text).join("\n"), config.model);
+}
+
+/** One of the two could not work after the restart. */
+async function requireNoOverlay(access: Reading, config: BootConfig, name: InterfaceName): Promise<void> {
+  const { label, pins: needed } = headerInterfaces[name];
+  for (const { on, pins = [], source } of await overlaysIn(access, config)) {
+    const gpio = needed.find((pin) => pins.includes(pin));
+    if (gpio !== undefined && on !== name)
+      throw refusal(`${label} needs GPIO${gpio}, which is used for ${source}. Remove that line first`);
   }
-  return effectiveLines(parts.join("\n"), model);
 }
 
 async function isActive(access: Reading, { devices }: InterfaceSetting): Promise<boolean> {

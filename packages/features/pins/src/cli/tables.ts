@@ -1,5 +1,10 @@
 import { ageText, type Column, type CommandEntry, command } from "@pi-controller/cli-kit";
-import { type GpioView, type Observed, shownHolder } from "@pi-controller/hardware/schemas";
+import {
+  type GpioView,
+  type Observed,
+  shownHolder,
+  unknownOverlayText,
+} from "@pi-controller/hardware/schemas";
 import {
   clearStop,
   clearStopOfAll,
@@ -83,6 +88,7 @@ export const tables: readonly CommandEntry[] = [
         of: ({ bus, reservation, reservedFor }) => bus ?? reservedFor ?? (reservation && "reserved"),
       },
     ],
+    note: ({ unknownOverlays = [] }) => unknownOverlays.map(unknownOverlayText).join(" ") || null,
     boards: ({ node }) => [node],
   }),
 ];

@@ -1,7 +1,7 @@
 import type { CatchUpLimits, ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import type { PinHardware } from "@pi-controller/hardware";
-import type { ReservationRecord } from "@pi-controller/hardware/schemas";
+import type { BootOverlay, ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { UserEvidence } from "@pi-controller/procedures";
 import type { Clock, Logger, Random, Unsubscribe, UnsyncedPage } from "@pi-controller/runtime";
 import type { EventsOf, NodeId } from "@pi-controller/schema";
@@ -27,6 +27,8 @@ export type AlarmKind = "under-voltage" | "over-temperature";
 export interface PinOwnerComponents {
   /** Its creator starts it before the owner and stops it afterwards. */
   readonly hardware: PinHardware;
+  /** The overlays of config.txt. Omitted if the pins are not on this machine's header. */
+  readonly overlays?: (() => Promise<readonly BootOverlay[]>) | undefined;
   /** This node's own document, with its grants and stops. */
   readonly own: WritableDocument;
   /** Authenticates the records that this node wrote there, in any run. */

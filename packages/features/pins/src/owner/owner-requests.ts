@@ -57,12 +57,14 @@ export class OwnerRequests implements PinOwner {
 
   async describe(levels: readonly number[] = []): Promise<OwnGpio> {
     const { hardware, limits, registry, stops } = this.#parts;
+    const overlays = (await this.#parts.overlays?.()) ?? [];
     this.#demandReady();
     const { boardMilliwatts } = limits;
     const { lastStopMs } = stops;
     const outputs = registry.all().flatMap(({ isDriven, record }) => (isDriven ? record : []));
     const own = describeOwn({
       hardware,
+      overlays,
       registry,
       stops: stops.all(),
       boardMilliwatts,

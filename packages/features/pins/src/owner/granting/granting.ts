@@ -1,11 +1,18 @@
 import { canonicalJson } from "@pi-controller/document";
-import { isDriven, type ReservationRecord } from "@pi-controller/hardware/schemas";
+import {
+  DEVICE_HOLDER,
+  isDriven,
+  overlayAt,
+  type ReservationRecord,
+  SCRIPT_PURPOSE,
+} from "@pi-controller/hardware/schemas";
 import { type CallOrigin, keyReused, requestKeyOf } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { decide } from "../../ledger/decide.ts";
 import { settleMode } from "../../ledger/settle-mode.ts";
 import { keepOf, validateRequest } from "../../ledger/validation.ts";
 import { nextInLine } from "../../ledger/waiting-line.ts";
+import { gpioOf, unusable } from "../../resources/resource-text.ts";
 import { uptimeEndIn } from "../leases/lease-terms.ts";
 import type { OwnerParts } from "../parts.ts";
 import { eventDataOf } from "../reporting/events.ts";
@@ -31,6 +38,7 @@ export async function reserve(
   const resource = rules.canonical(request.resource);
   const repeated = earlierGrant(parts, { ...request, resource }, context);
   if (repeated !== undefined) return repeated;
+  await requireNoOverlay(parts, { ...request, resource }, context);
   await tokens.prepare();
   const mode = settleMode(registry, rules, resource, request.mode);
   const claims = rules.claims(resource, mode);
@@ -49,6 +57,23 @@ export async function reserve(
   if (decision.kind === "wait") await putInLine(parts, reservation, waitMs, context);
   else await takeFrom(parts, decision.preempted, reservation, context);
   return reservation;
+}
+
+/** Devices and their scripts are checked when they are saved, so that those from before an overlay keep their pins. */
+async function requireNoOverlay(
+  { overlays }: OwnerParts,
+  { isLent, purpose, resource }: OwnRequest,
+  { requester: { userId, userName } }: CallOrigin,
+): Promise<void> {
+  const isForDevice = isLent
+    ? purpose.startsWith(SCRIPT_PURPOSE)
+    : userId === null && userName === DEVICE_HOLDER;
+  if (isForDevice || overlays === undefined) return;
+  const overlay = overlayAt(await overlays(), gpioOf(resource));
+  if (overlay !== undefined)
+    throw unusable(
+      `${resource} is used for ${overlay.source}. To use it as a pin, remove that line and restart`,
+    );
 }
 
 /** Grants freed resources to queued requests. Runs in the change queue. */

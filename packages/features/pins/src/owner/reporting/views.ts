@@ -1,5 +1,13 @@
 import type { PinHardware } from "@pi-controller/hardware";
-import type { EmergencyStop, HeaderPin, Level, Observed } from "@pi-controller/hardware/schemas";
+import {
+  type BootOverlay,
+  type EmergencyStop,
+  type HeaderPin,
+  type Level,
+  type Observed,
+  overlayAt,
+  unknownOverlaysOf,
+} from "@pi-controller/hardware/schemas";
 import type { MeshError } from "@pi-controller/schema";
 import { positionOf } from "../../ledger/waiting-line.ts";
 import { busPins } from "../../resources/bus-pins.ts";
@@ -42,29 +50,36 @@ export function observedOf(reservation: Reservation, { levels, problem }: Look =
 
 export function describeOwn(state: {
   readonly hardware: PinHardware;
+  readonly overlays?: readonly BootOverlay[];
   readonly registry: Registry;
   readonly stops: readonly EmergencyStop[];
   readonly boardMilliwatts: number | null;
   readonly asOf: string;
 }): OwnGpio {
-  const { hardware, registry, stops, boardMilliwatts, asOf } = state;
+  const { hardware, overlays = [], registry, stops, boardMilliwatts, asOf } = state;
   const { header } = hardware;
   const [i2cBuses, spiDevices] = [[...hardware.i2c.buses()], [...hardware.spi.devices()]];
   const buses = busPins(header, { i2cBuses, spiDevices, uarts: [...hardware.uarts] });
-  const places = header.places.map(
-    (place): HeaderPin => ({
+  const places = header.places.map((place): HeaderPin => {
+    const bus = place.gpio === null ? null : (buses.using(place.gpio) ?? null);
+    const reservation = place.gpio === null ? null : (registry.atLine(place.gpio)?.id ?? null);
+    // A holder from before the overlay keeps its pin, and a bus tells more than the overlay that has set it up.
+    const overlay = (bus ?? reservation) === null ? overlayAt(overlays, place.gpio) : undefined;
+    return {
       ...place,
+      ...(overlay && { reservedFor: overlay.source, overlay: overlay.name }),
       functions: place.functions.map((one) => ({ ...one })),
-      bus: place.gpio === null ? null : (buses.using(place.gpio) ?? null),
-      reservation: place.gpio === null ? null : (registry.atLine(place.gpio)?.id ?? null),
-    }),
-  );
+      bus,
+      reservation,
+    };
+  });
   return {
     asOf,
     driver: hardware.kind,
     problem: hardware.problem,
     header: places,
     ...(header.note === undefined ? {} : { note: header.note }),
+    ...unknownOverlaysOf(overlays),
     pwm: hardware.pwm.outputs().map(({ line, ...output }) => ({ gpio: line, ...output })),
     i2cBuses,
     spiDevices,

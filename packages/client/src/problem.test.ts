@@ -33,7 +33,10 @@ describe("errorOfAnswer", () => {
   });
 
   it.each([
+    [400, "INVALID_ARGUMENT"],
     [404, "NOT_FOUND"],
+    [409, "ALREADY_EXISTS"],
+    [500, "INTERNAL"],
     [401, "UNAUTHENTICATED"],
     [502, "UNAVAILABLE"],
     [599, "UNAVAILABLE"],

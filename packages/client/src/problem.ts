@@ -1,15 +1,10 @@
 import { type ErrorCode, errorCodes, MeshError, type Problem, statusOfCode } from "@pi-controller/schema";
 
-/** Fallback codes for responses without a problem document, where the status alone is ambiguous. */
+/** Codes for the statuses that `statusOfCode` lacks. */
 const codeOfStatus: Readonly<Record<number, ErrorCode>> = {
-  400: "INVALID_ARGUMENT",
-  404: "NOT_FOUND",
   405: "UNIMPLEMENTED",
-  409: "ALREADY_EXISTS",
   413: "INVALID_ARGUMENT",
   415: "INVALID_ARGUMENT",
-  500: "INTERNAL",
-  502: "UNAVAILABLE",
 };
 
 /**

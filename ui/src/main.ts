@@ -1,15 +1,11 @@
 import "./style/index.css";
 import { earlyStart } from "./start/early-start.ts";
 
-// Older supported browsers lack some features that the UI or its libraries use at import time.
+// A browser that has these has everything in polyfills.ts.
 const complete =
-  "toSorted" in Array.prototype &&
-  "findLast" in Array.prototype &&
-  "groupBy" in Object &&
+  "toSorted" in [] &&
   "groupBy" in Map &&
-  "hasOwn" in Object &&
   "withResolvers" in Promise &&
-  "canParse" in URL &&
   "dispose" in Symbol &&
   "any" in AbortSignal;
 

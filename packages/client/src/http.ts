@@ -16,7 +16,7 @@ import type * as z from "zod";
 import type { CallOptions, DryRunOption } from "./call-options.ts";
 import { authorizationOf, type ClientCredentials } from "./credentials.ts";
 import type { ClientFetch, ClientRequest, ClientResponse } from "./fetch-types.ts";
-import { jsonLines } from "./json-lines.ts";
+import { chunksOf, jsonLines } from "./json-lines.ts";
 import { parseAnswer } from "./open-answers.ts";
 import { errorOfAnswer } from "./problem.ts";
 import { RequestTimeout } from "./request-timeout.ts";
@@ -285,10 +285,11 @@ function errorOf({ headers, status }: ClientResponse, body: unknown): MeshError 
 /** Encodes an id as one segment of a path. */
 export const segment = (id: string): string => encodeURIComponent(id);
 
-async function readAllBytes({ body }: ClientResponse): Promise<Uint8Array> {
-  if (body === undefined) throw new MeshError("UNIMPLEMENTED", "This fetch does not support streams");
+async function readAllBytes(response: ClientResponse): Promise<Uint8Array> {
+  if (response.body === undefined)
+    throw new MeshError("UNIMPLEMENTED", "This fetch does not support streams");
   const chunks: Uint8Array<ArrayBuffer>[] = [];
-  await body?.pipeTo(new WritableStream({ write: (chunk) => void chunks.push(new Uint8Array(chunk)) }));
+  for await (const chunk of chunksOf(response)) chunks.push(new Uint8Array(chunk));
   return new Uint8Array(await new Blob(chunks).arrayBuffer());
 }
 

@@ -33,7 +33,7 @@ export async function* jsonLines(
 }
 
 /** Safari cannot iterate over a web stream, and a custom `fetch` may have none. */
-async function* chunksOf(response: ClientResponse): AsyncGenerator<Uint8Array, void> {
+export async function* chunksOf(response: ClientResponse): AsyncGenerator<Uint8Array, void> {
   const reader = response.body?.getReader();
   if (reader === undefined) {
     yield new TextEncoder().encode(await response.text());

@@ -100,8 +100,8 @@ export function parseTypedYaml(typed: string, keys: readonly string[], maxTokens
   return { text, topKeys, problems, root: problems.length > 0 || isEmpty(root) ? undefined : root };
 }
 
-/** A comment, a quoted text, a bracket or a line break. */
-const FLOW_TOKEN = /(?<=^|[\s,[{])(?:#.*|"(?:[^"\\]|\\[^])*"|(?:'[^']*')+)|[[\]{}\n]/g;
+/** A comment, a quoted text, a bracket, a line break, or a word, in which quotes and `#` mean nothing. */
+const FLOW_TOKEN = /#.*|"(?:[^"\\]|\\[^])*"|(?:'[^']*')+|[[\]{}\n]|[^\s,[\]{}]+/g;
 
 /**
  * Parses a file that a Go program will judge, such as Compose: every document, without repairs, and as far as it can be read.
@@ -354,7 +354,7 @@ function repair(text: string, keys: readonly string[]): string {
 /** Replaces no-break spaces outside quotes. */
 function withPlainSpaces(line: string): string {
   if (!line.includes("\u00A0")) return line;
-  return line.replaceAll(/(?<!\\)"(?:[^"\\]|\\.)*"|'[^']*'|\u00A0/g, (match) =>
+  return line.replaceAll(/\\"|"(?:[^"\\]|\\.)*"|'[^']*'|\u00A0/g, (match) =>
     match === "\u00A0" ? " " : match,
   );
 }

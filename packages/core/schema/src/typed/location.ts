@@ -14,7 +14,7 @@ const NUMBER = String.raw`\d{1,3}(?:[.,]\d+)?`;
 const ANGLE = String.raw`([+-]?)(${NUMBER})(?: ?°(?: ?(${NUMBER}) ?'(?: ?(${NUMBER}) ?")?)?)?`;
 const GAP = "(?: ?[,;/] ?| )";
 const HEMISPHERE_LAST = new RegExp(
-  `^(${ANGLE}(?: ?[NSEW])?)(?:${GAP}|(?<=[NSEW]))(?<second>${ANGLE}(?: ?[NSEW])?)$`,
+  `^(${ANGLE}(?: ?[NSEW]|(?=${GAP})))${GAP}?(?<second>${ANGLE}(?: ?[NSEW])?)$`,
 );
 const HEMISPHERE_FIRST = new RegExp(`^([NSEW] ?${ANGLE})${GAP}(?<second>[NSEW] ?${ANGLE})$`);
 

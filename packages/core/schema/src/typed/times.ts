@@ -15,7 +15,7 @@ const DAY_GROUPS: ReadonlyMap<string, string> = new Map([
 const NAMED_TIME = /^(?:12(?::00)? ?)?(midnight|noon|midday)$/;
 const HALF_OF_DAY = / ?([ap])\.? ?m\.?$/;
 /** An `h` counts only after minutes, because `2h` is a duration. */
-const CLOCK_WORD = / ?(?:uhr|o['\u2019]clock)$|(?<=[:.]\d\d) ?(?:h|hrs)$/;
+const CLOCK_WORD = / ?(?:uhr|o['\u2019]clock)$|([:.]\d\d) ?(?:h|hrs)$/;
 const CLOCK_DIGITS = /^(\d{1,2})(?: ?[:.h] ?([0-5]\d)(?: ?[:.] ?([0-5]\d(?:\.\d+)?))?)?$/;
 
 const START_OF_DAY = "00:00";
@@ -33,7 +33,7 @@ export function parseTimeOfDay(typed: string): number | undefined {
   const text = visible.replaceAll(/\s+/g, " ").trim().toLowerCase();
   const name = NAMED_TIME.exec(text)?.[1];
   if (name !== undefined) return name === "midnight" ? 0 : 12 * HOUR_MS;
-  const digits = text.replace(HALF_OF_DAY, "").replace(CLOCK_WORD, "");
+  const digits = text.replace(HALF_OF_DAY, "").replace(CLOCK_WORD, "$1");
   const [, hours, minutes = 0, seconds = 0] = CLOCK_DIGITS.exec(digits) ?? [];
   if (hours === undefined || hours === text) return undefined;
   const hour = hourOfDay(Number(hours), HALF_OF_DAY.exec(text)?.[1]);
@@ -190,5 +190,5 @@ export function standardTimeZone(typed: string): string {
     return text;
   }
   // Intl has replaced the name with another one for the same zone, such as Asia/Calcutta for Asia/Kolkata.
-  return text.includes("/") ? text.replaceAll(/(?<=^|[/_])[a-z]/g, (letter) => letter.toUpperCase()) : text;
+  return text.includes("/") ? text.replaceAll(/(?:^|[/_])[a-z]/g, (start) => start.toUpperCase()) : text;
 }

@@ -21,6 +21,6 @@ function plainUnit(text: string): string {
       .normalize("NFKC")
       .replace("^", "")
       // Only the case of the M distinguishes milli from mega.
-      .replaceAll(/[^mM]|(?<!^)M/g, (letter) => letter.toLowerCase())
+      .replaceAll(/(?!^M)./gs, (letter) => letter.toLowerCase())
   );
 }

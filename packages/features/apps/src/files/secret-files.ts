@@ -12,8 +12,6 @@ export interface SecretFile {
   readonly publicNames: readonly string[];
 }
 
-const PUBLIC_NAME =
-  /\b(?:image|container_name): *\S+|^ *[\w.-]+:(?= *(?:\{|$))|(?<![\w./-])[\w./-]*:\/[\w.][\w./-]*|\b(?:source|target): *\S+/gm;
 const ENV_NAME = /(?:^|\/)\.env(?:\.[^/]*)?$|\.env$/;
 const SECRET_NAME =
   /(?:^|\/)\.?(?:secrets?|credentials?|(?:ht)?passw(?:or)?ds?)(?:[./]|$)|\.(?:key|p12|pfx)$/i;
@@ -24,8 +22,11 @@ const SECRET_NAME =
  */
 export function secretFilesOf(composeFiles: readonly string[], files: readonly AppFile[]): SecretFile[] {
   const references = findReferences(composeFiles, files, { withUnused: true });
+  // Not at the top level, where the web UI would bundle it: old Safari has no lookbehind.
+  const publicName =
+    /\b(?:image|container_name): *\S+|^ *[\w.-]+:(?= *(?:\{|$))|(?<![\w./-])[\w./-]*:\/[\w.][\w./-]*|\b(?:source|target): *\S+/gm;
   const publicNames = composeFilesAmong(files, references).flatMap(
-    (file) => textOf(file).match(PUBLIC_NAME) ?? [],
+    (file) => textOf(file).match(publicName) ?? [],
   );
   return files.flatMap((file) => {
     const { path } = file;

@@ -31,11 +31,11 @@ export function firstPageChunks(): Plugin {
   const chunkFileNames = ({ name }: { readonly name: string }): string =>
     name === "rolldown-runtime" || groups.some((group) => group.name === name)
       ? "assets/[name]-[hash].js"
-      : "assets/x-[hash].js";
+      : "assets/[hash].js";
   const assetFileNames = ({ names }: { readonly names: readonly string[] }): string =>
     groups.some((group) => names.includes(`${group.name}.css`))
       ? "assets/[name]-[hash].css"
-      : "assets/x-[hash][extname]";
+      : "assets/[hash][extname]";
   const output = { assetFileNames, chunkFileNames, codeSplitting: { groups } };
   return {
     name: "first-page-chunks",

@@ -190,7 +190,7 @@ function assetPathOf(path: string): string | undefined {
   return proper ? segments.join("/") : undefined;
 }
 
-/** True for files whose name changes with their content, as Vite names them: `assets/index-B4dsf8_2.js`. */
+/** True for files whose name changes with their content, as Vite names them: `assets/page-B4dsf8_2.js` or `assets/B4dsf8_2.js`. */
 function isImmutable(assetPath: string): boolean {
-  return /^assets\/.*-[A-Za-z0-9_-]{8,}\.[a-z0-9]+$/.test(assetPath);
+  return /^assets\/(.*-)?[\w-]{8,}\.[a-z0-9]+$/.test(assetPath);
 }

@@ -28,10 +28,3 @@ export const pageFetch: typeof fetch = (input, init) => {
   headers.set(PAGE_KEY_HEADER, pageKey());
   return fetch(input, { redirect: "error", ...init, headers });
 };
-
-/** A WebSocket with the page's session. The node selects the first subprotocol, so its response does not repeat the key. */
-export class PageSocket extends WebSocket {
-  constructor(url: string | URL) {
-    super(url, ["pi-controller", `page-key.${pageKey()}`]);
-  }
-}

@@ -2217,6 +2217,10 @@ importers:
       typescript:
         specifier: 7.1.2
         version: 7.1.2
+    devDependencies:
+      '@mdn/browser-compat-data':
+        specifier: 8.1.14
+        version: 8.1.14
 
   test:
     dependencies:
@@ -3164,6 +3168,9 @@ packages:
 
   '@libp2p/yamux@8.0.16':
     resolution: {integrity: sha512-tsquzCYjF++pjPxH5SF2dVDBnbcvxjZzwZGZDGx86bitXwE9634a3GexmKKy6YGjYQPyaAzC4pRmbZfXSyhbZQ==}
+
+  '@mdn/browser-compat-data@8.1.14':
+    resolution: {integrity: sha512-nIUMIb8iiEJMU9B/gPRTn01WAgZ0xw1Ig6QHY/4FLe/J7WpwruAZfJXwtnI/iiHPoVsMgCuZEZzNv+uff4RBeA==}
 
   '@modelcontextprotocol/client@2.6.0':
     resolution: {integrity: sha512-I7lOxh0EitQQ8NkzuA7uQ5iF2adnJerxi0TVoLm5ARl7SnlrzpxeO6oH5QjedITWgndGT/j1gJJeUDLbqPOY3A==}
@@ -6560,6 +6567,8 @@ snapshots:
       '@libp2p/utils': 7.4.9
       race-signal: 2.0.2
       uint8arraylist: 3.0.2
+
+  '@mdn/browser-compat-data@8.1.14': {}
 
   '@modelcontextprotocol/client@2.6.0':
     dependencies:

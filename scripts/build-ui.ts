@@ -80,6 +80,18 @@ export async function buildManual(): Promise<void> {
   });
 }
 
+/**
+ * Checks the built UI and manual against the browsers that they promise. It needs a development dependency, so the demo and
+ * `./install` leave it out. @throws Error if they use something that one of those lacks
+ */
+export async function checkBrowsers(): Promise<void> {
+  await buildIfChanged({
+    directory: join(repositoryRoot, "node_modules", ".cache", "browsers"),
+    sources: () => fingerprintOf([...UI_SOURCES, "manual/src/**/*", "scripts/browsers/*"]),
+    build: () => runBuilder("web UI", ["scripts/browsers/check.ts", uiDirectory], {}),
+  });
+}
+
 async function runBuilder(what: string, args: readonly string[], options: SpawnOptions): Promise<void> {
   const code = await run([...nodeCommand, ...args], options);
   if (code !== 0) throw new Error(`The ${what} failed to build: see above.`);

@@ -16,7 +16,7 @@ import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
 import { buildIfChanged, builtFrom } from "./build-if-changed.ts";
 import { buildOpenApi, OPENAPI_SOURCES, openApiDirectory } from "./build-openapi.ts";
-import { buildUi, manualDirectory, uiDirectory } from "./build-ui.ts";
+import { buildUi, checkBrowsers, manualDirectory, uiDirectory } from "./build-ui.ts";
 import { copyAddons } from "./bundle-addons.ts";
 import { builtinsWhenUsed } from "./bundle-plugins.ts";
 import { type ChunkScript, chunkScripts, type Layer, layerOf } from "./chunk-scripts.ts";
@@ -233,5 +233,6 @@ function warnOfWideSources(): void {
 
 if (import.meta.main) {
   await buildUi();
+  await checkBrowsers();
   await buildPeer();
 }

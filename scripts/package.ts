@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 import { findProgram } from "../test/support/find-program.ts";
 import { buildPeer, PEER_SOURCES } from "./build.ts";
 import { CLIENT_SOURCES } from "./build-clients.ts";
-import { buildApiSchemasPage, buildUi, MANUAL_SOURCES } from "./build-ui.ts";
+import { buildApiSchemasPage, buildUi, checkBrowsers, MANUAL_SOURCES } from "./build-ui.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { type Architecture, architectures, wantedArchitectures } from "./package/architecture.ts";
 import { packageFile, packagesDirectory, packFor } from "./package/debian-package.ts";
@@ -56,6 +56,7 @@ async function build(wanted: readonly Architecture[]): Promise<void> {
   const dependencies: string[] = [];
   for (const architecture of wanted) dependencies.push(await installFor(architecture));
   await buildUi();
+  await checkBrowsers();
   await buildPeer();
   for (const [index, architecture] of wanted.entries()) {
     const startedMs = performance.now();

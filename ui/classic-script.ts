@@ -1,7 +1,5 @@
 import { build } from "vite";
-
-/** The versions that the page lists for unsupported browsers; src/polyfills.ts adds the features that these lack. */
-export const BROWSERS = ["chrome96", "edge96", "firefox98", "safari15.4"];
+import { BROWSERS } from "./browsers.ts";
 
 /**
  * Builds one classic script that shares no chunk with the page.

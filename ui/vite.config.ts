@@ -1,6 +1,6 @@
 import { defineConfig } from "vite";
+import { BROWSERS } from "./browsers.ts";
 import { firstPageChunks } from "./chunks.ts";
-import { BROWSERS } from "./classic-script.ts";
 import { checkFirstLoad } from "./first-load.ts";
 import { inlineScript } from "./inline-script.ts";
 import { serviceWorker } from "./service-worker.ts";

@@ -236,6 +236,15 @@ export const capabilities = {
     missing:
       chromiumPath === undefined ? "needs Chromium (Debian package chromium-headless-shell)" : undefined,
   },
+  otherBrowsers: {
+    name: "Firefox and WebKitGTK",
+    missing:
+      namespacesMissing() ??
+      programMissing("firefox-esr", "firefox-esr") ??
+      programMissing("WebKitWebDriver", "webkit2gtk-driver") ??
+      programMissing("xvfb-run", "xvfb") ??
+      (findProgram("geckodriver") === undefined ? "needs geckodriver (conda-forge has it)" : undefined),
+  },
   browserTrust: { name: "certutil", missing: programMissing("certutil", "libnss3-tools") },
   namespaces: { name: "namespaces", missing: namespacesMissing() },
   nftables: { name: "nftables", missing: namespacesMissing() ?? programMissing("nft", "nftables") },

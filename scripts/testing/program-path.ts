@@ -10,9 +10,14 @@ import {
 const bin = (prefix: string): string => join(cacheDirectory, "programs", prefix, "bin");
 
 // The clients come last, so that their Python does not replace the machine's.
-process.env.PATH = [bin("kubernetes"), bin("servers"), bin("lint"), process.env.PATH, bin("clients")].join(
-  ":",
-);
+process.env.PATH = [
+  bin("kubernetes"),
+  bin("servers"),
+  bin("lint"),
+  bin("browsers"),
+  process.env.PATH,
+  bin("clients"),
+].join(":");
 
 if (usesNewestPrograms) {
   const missing = newestProgramsMissing();

@@ -86,7 +86,7 @@ describe.skipIf(skipWithout(capabilities.otherBrowsers)).each(["firefox", "webki
     it("logs in and shows the overview", async () => {
       await logIn(`${peer.url}/overview`);
       await browser.waitForText("main", "pi-a");
-      await browser.waitForText(".overview-problems", "backup");
+      await browser.waitForText("main", "No emergency kit");
       await browser.screenshot(`${engine}-overview`);
     });
 

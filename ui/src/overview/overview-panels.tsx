@@ -36,7 +36,7 @@ export function OverviewPanels({ apps, events, problems }: Properties) {
   );
   return (
     <div class="overview">
-      {problems && <div class="overview-problems">{problems}</div>}
+      {problems}
       <div class="overview-main">
         {may("list", "nodes") && (
           <MeshPicture clusters={clusters.value ?? []} operations={operations.value ?? []} />

@@ -27,12 +27,20 @@ function failIf(
 const alertsAt = (mesh: Mesh, name: string) => mesh.run(mesh.pi(name).alerting.views.alerts());
 
 describe("a message that the receiver refuses", () => {
-  it("is split until its parts fit, in order", async () => {
+  it("is followed by its alerts one at a time, in order", async () => {
     const mesh = await meshWithChannel("abc");
     failIf(mesh, "refused", ({ text }) => text.length > 1_000);
     await send(mesh, ["1", "2", "3", "4"], "x".repeat(800));
     await mesh.minutes(1);
     expect(mesh.receiver.titles).toEqual([["1"], ["2"], ["3"], ["4"]]);
+  });
+
+  it("is not tried again in smaller batches", async () => {
+    const mesh = await meshWithChannel("a");
+    failIf(mesh, "refused", ({ alerts }) => alerts.length > 1);
+    await send(mesh, ["1", "2", "3", "4"]);
+    await mesh.minutes(1);
+    expect(mesh.receiver.attempts.map(({ alerts }) => alerts.length)).toEqual([4, 1, 1, 1, 1]);
   });
 
   it("is sent without its text if that is the cause", async () => {

@@ -1,11 +1,12 @@
 import { type BackoffOptions, backoffMs, errorMessage, jitter, SingleTimer } from "@pi-controller/runtime";
-import type { StoredChannel } from "../channels/channel-store.ts";
+import type { ChannelStore, StoredChannel } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { Alert } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { ChannelRecord } from "../records.ts";
 import { SERVICES } from "../transports/services.ts";
 import { type Batch, BatchPlan } from "./batch-plan.ts";
+import { Budget, dailyQuota } from "./budget.ts";
 import { Deferrals, withReceipt } from "./deferrals.ts";
 import { CRITICAL, ExpressList, PROMPT } from "./express-list.ts";
 import {
@@ -23,7 +24,9 @@ import {
   composeMessage,
   DEFAULT_LIMIT,
   nextBatch,
+  nextSummary,
   reduceMessage,
+  summarize,
   type TextLimit,
   testMessage,
 } from "./message.ts";
@@ -52,6 +55,7 @@ const MAX_REBUFFS = 2;
 export interface AlertSenderComponents
   extends JournalExchangeComponents,
     Pick<AlertsContext, "logger" | "membership" | "newId" | "now" | "random" | "roster" | "timeZone"> {
+  readonly store: Pick<ChannelStore, "all">;
   readonly transport: Transport;
 }
 
@@ -139,7 +143,7 @@ export class AlertSender {
     this.#failures = 0;
     this.#rebuffs = 0;
     this.#nextAttemptMs = 0;
-    if (this.#plan.isSplit) this.#plan.reset();
+    if (this.#plan.hasSuspects) this.#plan.reset();
   }
 
   /** @returns why the test message was not delivered, or null */
@@ -153,8 +157,11 @@ export class AlertSender {
     const problem = await transport
       .deliver(destination, message)
       .then(([missed]) => missed?.problem ?? null, errorMessage);
+    const budget = this.#budget(record.id, destination);
     state.updateJournal(record.id, (journal) =>
-      problem === null ? withDelivery(journal, message, now()) : withFailure(journal, problem, now()),
+      problem === null
+        ? withDelivery(budget.spend(journal), message, now())
+        : withFailure(journal, problem, now()),
     );
     if (problem === null) this.retryNow();
     return problem;
@@ -170,11 +177,28 @@ export class AlertSender {
     const recipient = this.#deferrals.due(record.id);
     if (secret !== undefined && !record.paused && clock.monotonic() >= this.#nextAttemptMs) {
       const { destination } = secret;
-      if (!isEmpty) await this.#inTurn(channel, () => this.#send(record, destination));
+      if (this.#mayGo(record.id, destination, state.journal(record.id).waiting))
+        await this.#inTurn(channel, () => this.#send(record, destination));
       else if (recipient !== undefined)
         await this.#inTurn(channel, () => this.#deferrals.retry(record.id, destination, recipient));
     }
     await Promise.all(this.#exchange.due(channel).map((node) => this.#exchange.sync(channel, node)));
+  }
+
+  #budget(id: string, destination: Destination | undefined): Budget {
+    const { now, state, store } = this.#components;
+    return new Budget(
+      state.journal(id),
+      destination ? dailyQuota(destination, store.all()) : Infinity,
+      now(),
+    );
+  }
+
+  /** Whether the budget allows a regular message for any of these alerts. */
+  #mayGo(id: string, destination: Destination, alerts: readonly QueuedAlert[]): boolean {
+    if (alerts.length === 0) return false;
+    const budget = this.#budget(id, destination);
+    return alerts.some((alert) => !alert.deferred && (budget.isGatheringDue || budget.hasRoomFor(alert)));
   }
 
   #track(work: Promise<void>): Promise<void> {
@@ -207,8 +231,10 @@ export class AlertSender {
     const { waiting } = this.#components.state.journal(id);
     // Only a critical alert is worth troubling a receiver that is failing, or has asked for a pause.
     const isHealthy = this.#failures === 0 && this.#rebuffs === 0;
-    const owed = [...this.#express.update(waiting), ...(isHealthy ? this.#prompt.update(waiting) : [])];
-    if (owed.length === 0) return [];
+    const urgent = [...this.#express.update(waiting), ...(isHealthy ? this.#prompt.update(waiting) : [])];
+    if (urgent.length === 0) return [];
+    const budget = this.#budget(id, this.#channel?.secret?.destination);
+    const owed = urgent.filter((alert) => budget.hasRoomFor(alert));
     // An outage that may be false goes through the review of the regular messages, which starts now.
     const doubted = new Set(waiting.filter(({ unconfirmed }) => unconfirmed).map(threadOf));
     const toReview = owed.filter((alert) => doubted.has(threadOf(alert)));
@@ -246,7 +272,7 @@ export class AlertSender {
   }
 
   async #send(record: ChannelRecord, destination: Destination): Promise<void> {
-    const { state } = this.#components;
+    const { state, timeZone } = this.#components;
     const { doubtful, problem } = await this.#review.run(record, destination);
     // Its alerts must not be sent twice, or after their all-clears.
     if (this.#expressUnderWay > 0) return;
@@ -256,9 +282,12 @@ export class AlertSender {
         ({ deferred, node, topic }) => !deferred && (topic !== "nodes" || !doubtful.includes(node)),
       )
       .map(plainAlert);
-    const batch = this.#plan.next(ready, () =>
-      nextBatch(ready, limitOf(destination), this.#components.timeZone()),
-    );
+    const { isGatheringDue, isLow } = this.#budget(record.id, destination);
+    const alerts = (isLow ? nextSummary : nextBatch)(ready, limitOf(destination), timeZone());
+    // The other holders may just have told of messages that this node had not counted.
+    const batch = this.#mayGo(record.id, destination, ready)
+      ? this.#plan.next(ready, { alerts, form: isLow ? "summary" : "full" })
+      : undefined;
     if (batch === undefined) {
       return problem === undefined
         ? this.#standBy()
@@ -267,7 +296,7 @@ export class AlertSender {
     this.#rebuffs = 0;
     const overtaking: Alert[] = [];
     this.#overtaking = overtaking;
-    const failure = await this.#attempt(record, destination, batch);
+    const failure = await this.#attempt(record, destination, batch, { isGathered: isGatheringDue });
     this.#overtaking = undefined;
     state.updateJournal(record.id, (journal) => enqueue(journal, lastWords(batch.alerts, overtaking)));
     if (failure !== undefined) {
@@ -277,7 +306,7 @@ export class AlertSender {
     }
     this.#plan.delivered();
     this.#failures = 0;
-    if (!this.#plan.isSplit) this.#waitAtLeast(Math.min(SPACING_MS, record.delaySeconds * 1_000));
+    if (!this.#plan.hasSuspects) this.#waitAtLeast(Math.min(SPACING_MS, record.delaySeconds * 1_000));
   }
 
   /** @returns undefined if the batch was delivered */
@@ -285,11 +314,14 @@ export class AlertSender {
     record: ChannelRecord,
     destination: Destination,
     batch: Batch,
+    pace: { readonly isGathered?: boolean } = {},
   ): Promise<DeliveryError | undefined> {
     this.#express.remove(batch.alerts);
     this.#prompt.remove(batch.alerts);
     try {
       await this.#deliver(record, destination, batch);
+      const budget = this.#budget(record.id, destination);
+      this.#components.state.updateJournal(record.id, (journal) => budget.spend(journal, pace));
       return undefined;
     } catch (error) {
       return error instanceof DeliveryError ? error : new DeliveryError("temporary", errorMessage(error));
@@ -306,7 +338,7 @@ export class AlertSender {
     const update = (change: (journal: Journal) => Journal) => state.updateJournal(id, change);
     const { dropped, droppedReported } = state.journal(id);
     const whole = composeMessage(
-      alerts,
+      form === "summary" ? summarize(alerts) : alerts,
       nodes.nameOf(nodes.self),
       Math.max(dropped - droppedReported, 0),
       timeZone(),
@@ -317,7 +349,7 @@ export class AlertSender {
       logger.warn({ channel: name, problem }, "Set aside an alert that the receiver refuses");
       return update((journal) => withFailure(withRefusal(journal, alerts, problem), problem, now()));
     }
-    const delivery = { alerts, droppedReported: form === "full" ? dropped : 0 };
+    const delivery = { alerts, droppedReported: form === "title" ? 0 : dropped };
     update((journal) => withReceipt(withDelivery(journal, delivery, now()), alerts, receipt, now()));
   }
 

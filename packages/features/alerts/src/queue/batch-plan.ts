@@ -1,6 +1,7 @@
 import type { Alert } from "../contract/index.ts";
 import { idsOf } from "./journal.ts";
 import type { Form } from "./message.ts";
+import { criticalFirst } from "./threads.ts";
 import type { FailureKind } from "./transport.ts";
 
 export interface Batch {
@@ -9,69 +10,60 @@ export interface Batch {
 }
 
 /** After this many unclear failures, a message is treated as refused. With backoff, that takes minutes. */
-const UNCLEAR_BEFORE_SPLIT = 6;
+const UNCLEAR_BEFORE_REFUSED = 6;
 
 /**
  * Decides what one channel sends next. A batch that failed is repeated unchanged, because the receiver may have it after all.
- * One that is refused is halved until the bad alert is alone, then shortened to its title, and finally replaced by a notice.
+ * After a refusal, its alerts go singly. One that is refused again is shortened to its title, and then replaced by a notice.
  * If the receiver refuses even that, the alert is not at fault, and nothing is dropped.
  */
 export class BatchPlan {
-  /** The first is the one being sent. */
-  #batches: Batch[] = [];
-  #isSplit = false;
+  #batch: Batch | undefined;
+  /** The ids of the last refused batch. */
+  #suspects = new Set<string>();
   #unclearFailures = 0;
 
-  /** Whether parts of a refused batch remain to be sent. */
-  get isSplit(): boolean {
-    return this.#isSplit && this.#batches.length > 0;
+  /** Whether alerts of a refused batch remain to be sent. */
+  get hasSuspects(): boolean {
+    return this.#suspects.size > 0;
   }
 
-  /** @param choose picks a new batch from `ready` */
-  next(ready: readonly Alert[], choose: () => readonly Alert[]): Batch | undefined {
+  /** @param usual the batch to send if nothing has failed. A summary is never split, since the budget would not allow that */
+  next(ready: readonly Alert[], usual: Batch): Batch | undefined {
     const readyIds = new Set(idsOf(ready));
-    this.#batches = this.#batches
-      .map(({ alerts, form }) => ({ alerts: alerts.filter(({ id }) => readyIds.has(id)), form }))
-      .filter(({ alerts }) => alerts.length > 0);
-    if (this.#batches.length === 0) {
+    const alerts = this.#batch?.alerts.filter(({ id }) => readyIds.has(id)) ?? [];
+    const suspect = [...criticalFirst(ready), ...ready].find(({ id }) => this.#suspects.has(id));
+    if (this.#batch !== undefined && alerts.length > 0) this.#batch = { ...this.#batch, alerts };
+    else if (suspect !== undefined && usual.form === "full")
+      this.#batch = { alerts: [suspect], form: "full" };
+    else {
       this.reset();
-      if (ready.length > 0) this.#batches = [{ alerts: choose(), form: "full" }];
+      if (ready.length > 0) this.#batch = usual;
     }
-    return this.#batches[0];
+    return this.#batch;
   }
 
   delivered(): void {
-    this.#batches.shift();
+    for (const { id } of this.#batch?.alerts ?? []) this.#suspects.delete(id);
+    this.#batch = undefined;
   }
 
   /** @returns whether there is a smaller message to try at once */
   failed(kind: FailureKind): boolean {
-    const [batch, ...rest] = this.#batches;
     const isRefused =
-      kind === "refused" || (kind === "unclear" && ++this.#unclearFailures >= UNCLEAR_BEFORE_SPLIT);
-    if (batch === undefined || !isRefused) return false;
-    const smaller = smallerThan(batch);
-    if (smaller.length === 0) {
-      this.reset();
-      return false;
-    }
-    this.#batches = [...smaller, ...rest];
-    this.#isSplit = true;
-    return true;
+      kind === "refused" || (kind === "unclear" && ++this.#unclearFailures >= UNCLEAR_BEFORE_REFUSED);
+    if (this.#batch === undefined || !isRefused) return false;
+    const { alerts, form } = this.#batch;
+    if (form === "notice") this.reset();
+    else if (form === "full" && alerts.length > 1)
+      [this.#batch, this.#suspects] = [undefined, new Set(idsOf(alerts))];
+    else this.#batch = { alerts, form: form === "title" ? "notice" : "title" };
+    return form !== "notice";
   }
 
   reset(): void {
-    this.#batches = [];
-    this.#isSplit = false;
+    this.#batch = undefined;
+    this.#suspects.clear();
     this.#unclearFailures = 0;
   }
-}
-
-function smallerThan({ alerts, form }: Batch): Batch[] {
-  if (alerts.length > 1) {
-    const half = Math.ceil(alerts.length / 2);
-    return [alerts.slice(0, half), alerts.slice(half)].map((part) => ({ alerts: part, form }));
-  }
-  if (form === "notice") return [];
-  return [{ alerts, form: form === "full" ? "title" : "notice" }];
 }

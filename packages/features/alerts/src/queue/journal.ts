@@ -7,6 +7,8 @@ export const MAX_WAITING = 500;
 export const MAX_DONE = 2_000;
 export const MAX_RECENT = 100;
 export const MAX_PROBLEM_CHARACTERS = 400;
+/** The highest quota in `budget.ts`. */
+const MAX_SENT = 500;
 
 const count = z.int().nonnegative();
 
@@ -37,6 +39,11 @@ export const journalSchema = z.object({
   /** How many alerts the full queue has dropped so far, and how many of those a message has mentioned. */
   dropped: count,
   droppedReported: count,
+  /** For a service with a quota: when each of the latest messages was sent, and whether it was a gathered one. */
+  sent: z
+    .array(z.tuple([count, z.boolean()]))
+    .max(MAX_SENT)
+    .default([]),
   /** The latest result of sending, in mesh time that never goes back. */
   deliveredMs: count.max(8e15).nullable(),
   failure: z.object({ atMs: count.max(8e15), problem: z.string().max(MAX_PROBLEM_CHARACTERS) }).nullable(),
@@ -51,6 +58,7 @@ export const emptyJournal: Journal = {
   outages: {},
   dropped: 0,
   droppedReported: 0,
+  sent: [],
   deliveredMs: null,
   failure: null,
 };
@@ -134,6 +142,7 @@ export function merge(own: Journal, other: Journal, members: readonly NodeId[]):
     outages: Object.fromEntries(outages.filter(([, outage]) => outage > 0)),
     dropped: Math.max(own.dropped, other.dropped),
     droppedReported: Math.max(own.droppedReported, other.droppedReported),
+    sent: latestSent([...own.sent, ...other.sent]),
     deliveredMs: deliveries.length === 0 ? null : Math.max(...deliveries),
     failure: failures.sort((a, b) => b.atMs - a.atMs || compare(a.problem, b.problem))[0] ?? null,
   };
@@ -195,6 +204,12 @@ function nextResultMs({ deliveredMs, failure }: Journal, nowMs: number): number 
 function latestDone(entries: Journal["done"]): Journal["done"] {
   const inOrder = (a: [string, number], b: [string, number]) => a[1] - b[1] || compare(a[0], b[0]);
   return [...new Map(entries.toSorted(inOrder))].sort(inOrder).slice(-MAX_DONE);
+}
+
+export function latestSent(entries: Journal["sent"]): Journal["sent"] {
+  return [...new Map(entries.toSorted((a, b) => a[0] - b[0] || Number(a[1]) - Number(b[1])))].slice(
+    -MAX_SENT,
+  );
 }
 
 function latestAlerts(alerts: readonly QueuedAlert[]): Alert[] {

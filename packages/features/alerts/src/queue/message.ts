@@ -22,8 +22,12 @@ export interface Message {
   readonly link?: string | undefined;
 }
 
-/** `title`: the alert without its text and link. `notice`: a fixed text that says that an alert was set aside. */
-export type Form = "full" | "title" | "notice";
+/**
+ * - `summary`: alerts with the same title appear once, with their number.
+ * - `title`: the message without its text and link.
+ * - `notice`: a fixed text that says that an alert was set aside.
+ */
+export type Form = "full" | "summary" | "title" | "notice";
 
 /** The longest text that a receiver accepts, and how it measures one. */
 export interface TextLimit {
@@ -67,6 +71,27 @@ export function nextBatch<T extends Alert>(
   return waiting.filter((alert) => chosen.has(alert));
 }
 
+/** The latest alert of each title, in their order. */
+export function summarize(alerts: readonly Alert[]): Alert[] {
+  const groups = Map.groupBy(alerts, repeatKey);
+  return alerts.flatMap((alert) => {
+    const group = groups.get(repeatKey(alert)) ?? [];
+    if (group.at(-1) !== alert) return [];
+    return group.length === 1 ? alert : { ...alert, title: `${alert.title}, ${group.length} times` };
+  });
+}
+
+/** Like `nextBatch`, for a summary. So no flood outruns the gathered messages. */
+export function nextSummary(waiting: readonly Alert[], limit: TextLimit, timeZone?: string): Alert[] {
+  const ids = new Set(idsOf(nextBatch(summarize(waiting), limit, timeZone)));
+  const keys = new Set(waiting.filter(({ id }) => ids.has(id)).map(repeatKey));
+  return waiting.filter((alert) => keys.has(repeatKey(alert)));
+}
+
+function repeatKey({ node, severity, title }: Alert): string {
+  return `${node} ${severity} ${title}`;
+}
+
 /**
  * @param dropped how many alerts the full queue has lost since the last message
  * @param timeZone of the times in the text; UTC by default
@@ -107,7 +132,7 @@ function mostUrgent(alerts: readonly Alert[]): Alert {
 
 /** Shortens a message to a form, and to the receiver's limit. */
 export function reduceMessage(message: Message, form: Form, limit: TextLimit): Message {
-  if (form === "full") return { ...message, text: cutToFit(message.text, limit) };
+  if (form === "full" || form === "summary") return { ...message, text: cutToFit(message.text, limit) };
   // A spam filter or a firewall may object to the link.
   const reduced = { ...message, id: alertId(message.id, form), page: undefined };
   if (form === "title") {

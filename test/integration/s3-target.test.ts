@@ -1,9 +1,11 @@
 // Features: backups
 import { existsSync, globSync, readdirSync } from "node:fs";
+import { Agent } from "node:http";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { TargetSettings } from "../../packages/features/backups/src/targets/copy-target.ts";
 import { openTarget } from "../../packages/features/backups/src/targets/open-target.ts";
+import { sdkClient } from "../../packages/features/backups/src/targets/s3/sdk-client.ts";
 import { testTarget } from "../../packages/features/backups/src/targets/verify.ts";
 import { bearer } from "../../scripts/mesh-setup.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -29,8 +31,12 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-async function open(place: string, settings: Partial<TargetSettings> = {}) {
-  const target = await openTarget({ kind: "s3", place, ...S3_KEYS, ...settings });
+async function open(
+  place: string,
+  settings: Partial<TargetSettings> = {},
+  onKept?: (reason: string) => void,
+) {
+  const target = await openTarget({ kind: "s3", place, ...S3_KEYS, ...settings }, undefined, onKept);
   onTestFinished(() => target.close());
   return target;
 }
@@ -91,7 +97,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
     });
 
     it("lists subfolders, and reads part of a file", async () => {
-      const target = await open(`${bucket()}/a & b`);
+      const target = await open(`${bucket()}/ a & b `);
       expect(await target.list("data")).toEqual([]);
       for (const path of ["data/3f/pack", "database"]) await target.write(path, Buffer.from("0123456789"));
       expect(await target.list("data")).toEqual([{ path: "3f/pack", bytes: 10 }]);
@@ -127,6 +133,49 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
 
     it("reports a port without TLS", async () => {
       await expect(test(bucket().replace("http:", "https:"))).rejects.toThrow("does not use TLS");
+    });
+  });
+
+  describe("in a bucket with versions", () => {
+    async function versioned(name: string, { isLocked = false } = {}) {
+      const { host } = servers.MinIO;
+      const credentials = { accessKeyId: S3_KEYS.userName, secretAccessKey: S3_KEYS.targetPassword };
+      const address = { server: new URL(`http://${host}`), bucket: name, folders: [] };
+      const s3 = sdkClient({
+        address,
+        agent: new Agent(),
+        credentials,
+        idleMs: 20_000,
+        region: MINIO_REGION,
+      });
+      const bucket = { Bucket: name };
+      await s3.createBucket({ ...bucket, ObjectLockEnabledForBucket: true });
+      const rule = { DefaultRetention: { Mode: "COMPLIANCE", Days: 1 } } as const;
+      const lock = { ObjectLockEnabled: "Enabled", Rule: rule } as const;
+      if (isLocked) await s3.putObjectLockConfiguration({ ...bucket, ObjectLockConfiguration: lock });
+      const kept: string[] = [];
+      const target = await open(`http://${host}/${name}/home`, {}, (reason) => kept.push(reason));
+      const stored = async () => {
+        const { DeleteMarkers = [], Versions = [] } = await s3.listObjectVersions(bucket);
+        return [...Versions, ...DeleteMarkers].map(({ Key }) => Key);
+      };
+      return { kept, stored, target };
+    }
+
+    it("deletes every version of a file, and of no other file", async () => {
+      const { kept, stored, target } = await versioned("versioned");
+      await testTarget(target, "test");
+      for (const name of ["apps/pack", "apps/pack", "apps/pack-2"])
+        await target.write(name, Buffer.from("x"));
+      for (const name of ["apps/pack", "never-written"]) await target.remove(name);
+      expect({ kept, stored: await stored() }).toEqual({ kept: [], stored: ["home/apps/pack-2"] });
+    });
+
+    it("hides a locked file, and says why its versions stay", async () => {
+      const { kept, target } = await versioned("locked", { isLocked: true });
+      await testTarget(target, "test");
+      expect(await target.sizeOf("test")).toBeUndefined();
+      expect(kept).toEqual([expect.stringMatching(/delete the versions of .*WORM protected/)]);
     });
   });
 

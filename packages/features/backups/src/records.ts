@@ -218,6 +218,8 @@ export const targetRecordSchema = z.object({
   lost: copiesSchema.exactOptional(),
   /** Set until a restored target has been searched for the copies that it already has. */
   isRestored: z.literal(true).exactOptional(),
+  /** Why a bucket first kept the versions of a deleted file. It stays until the target is added again. */
+  versionsKept: z.string().max(4_096).exactOptional(),
 });
 export type TargetRecord = z.infer<typeof targetRecordSchema>;
 export const targetsCollection = defineCollection({

@@ -24,7 +24,7 @@ export interface ProblemComponents {
   readonly nodes: Pick<BackupNodes, "all" | "nameOf" | "self">;
   readonly now: () => number;
   readonly schedule: Pick<BackupModules["schedule"], "current">;
-  readonly targets: Pick<BackupModules["targets"], "all" | "hasExternal" | "removalProblem">;
+  readonly targets: Pick<BackupModules["targets"], "all" | "atHome" | "hasExternal" | "removalProblem">;
 }
 
 /** A problem without its defaults. */
@@ -46,6 +46,7 @@ export function backupFailures(components: ProblemComponents): Problem[] {
     failedTrials,
     failedClusterBackups,
     failingTargets,
+    keptVersions,
     serversWithoutKit,
     unapprovedTargets,
     unapprovedStandbys,
@@ -139,6 +140,21 @@ function* failingTargets({ targets }: ProblemComponents): Iterable<Wording> {
     // Only the nodes that have not restarted since the removal remember it.
     isMeshWide: false,
   };
+}
+
+function* keptVersions({ targets }: ProblemComponents): Iterable<Wording> {
+  for (const { id, place, versionsKept } of targets.atHome()) {
+    if (versionsKept === undefined) continue;
+    yield {
+      key: `backup target versions ${id}`,
+      severity: "info",
+      title: `${place} still stores deleted backups as old versions`,
+      text: asSentence(versionsKept),
+      remedy:
+        "Let its key list and delete versions, or have a lifecycle rule remove them. Then add the target again.",
+      manual: "guides/backups#s3",
+    };
+  }
 }
 
 function* serversWithoutKit({ kit, targets }: ProblemComponents): Iterable<Wording> {

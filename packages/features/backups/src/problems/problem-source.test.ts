@@ -97,6 +97,12 @@ it("lists a target for as long as it fails", async () => {
   expect(await problems()).toEqual([]);
 });
 
+it("tells of a bucket that keeps deleted backups, without a warning", async () => {
+  const { problems, putTarget } = await setUp("b");
+  await putTarget({ versionsKept: "The object is locked" });
+  expect(await problems()).toMatchObject([{ severity: "info", text: "The object is locked." }]);
+});
+
 it("says to add a target again that no user has signed", async () => {
   const { problems, putTarget } = await setUp("b");
   await putTarget({});

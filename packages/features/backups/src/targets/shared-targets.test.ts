@@ -31,6 +31,22 @@ describe("a target on a server", () => {
     expect(at("e").all()[0]?.standbyNames.toSorted()).toEqual(cardsWith("first-key").slice(1));
   });
 
+  it("notes once that its bucket keeps deleted files, until it is added again", async () => {
+    const { add, alerts, at, bucket, copy } = await startMesh("a");
+    await add("a");
+    await copy(1, 2);
+    for (const number of [3, 4]) {
+      bucket.versions.keptBecause = `Locked ${number}`;
+      await copy(number - 1, number);
+    }
+    expect(at("a").atHome()).toMatchObject([{ versionsKept: "Locked 3", problem: null }]);
+    expect({ alerts, files: [...bucket.files] }).toEqual({ alerts: [], files: [3, 4] });
+    delete bucket.versions.keptBecause;
+    await add("a");
+    await copy(4, 5);
+    expect(at("a").atHome()[0]).not.toHaveProperty("versionsKept");
+  });
+
   it("stays in sync with the mesh's backups through an outage of its node", async () => {
     const { add, at, bucket, copy, mesh } = await startMesh("a", "b");
     await add("a");

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import type { TargetRecord } from "../records.ts";
 import type { TargetSettings } from "./copy-target.ts";
 import { resolveLinks } from "./folder/drive.ts";
 import { driveQueueOf } from "./folder/drive-queue.ts";
@@ -25,6 +26,22 @@ export async function locationOf(settings: TargetSettings): Promise<string> {
       return `${userName}@${address.toLowerCase()}:${port}:${posix.normalize(`${folder}/`)}`;
     }
   }
+}
+
+/** The target at the same location, however it was spelled. */
+export async function findAt(
+  settings: TargetSettings,
+  records: readonly TargetRecord[],
+  settingsOf: (id: string) => TargetSettings | undefined,
+): Promise<TargetRecord | undefined> {
+  const location = await locationOf(settings);
+  for (const record of records) {
+    if (record.kind !== settings.kind) continue;
+    const other = settingsOf(record.id) ?? { ...settings, place: record.place };
+    // Its drive may hang, or its address may date from before addresses were checked this strictly.
+    if ((await locationOf(other).catch(() => undefined)) === location) return record;
+  }
+  return undefined;
 }
 
 /** Whether two settings for one location log in the same way. A folder has no login. */

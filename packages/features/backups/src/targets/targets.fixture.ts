@@ -59,7 +59,16 @@ function fakeBucket() {
     remove: async (name) => void files.delete(numberOf(name)),
     close: () => {},
   };
-  return { files, target, writes };
+  /** Set to a reason, it makes the bucket only hide what is removed. */
+  const versions: { keptBecause?: string } = {};
+  const open = (onVersionsKept?: (reason: string) => void): CopyTarget => ({
+    ...target,
+    remove(name) {
+      if (versions.keptBecause !== undefined) onVersionsKept?.(versions.keptBecause);
+      return target.remove(name);
+    },
+  });
+  return { files, open, target, versions, writes };
 }
 
 export async function startMesh(...names: string[]) {
@@ -77,7 +86,7 @@ export async function startMesh(...names: string[]) {
         own: context.documents.own,
         documentOf: (id) => context.documents.node(id),
         files: { fetch: async () => "" },
-        openTarget: async () => bucket.target,
+        openTarget: async (_settings, _drives, onVersionsKept) => bucket.open(onVersionsKept),
         onInherited: (message) => void inherited.push(message),
         newId: () => ID,
         sign: (bytes) => Buffer.concat([Buffer.from(node.id), bytes]),

@@ -80,6 +80,8 @@ export class Targets implements Service {
   readonly #additions = new SerialQueue();
   /** When each target was last checked, by id. */
   readonly #checkedMs = new Map<string, number>();
+  /** By id: see `TargetRecord.versionsKept`. The next check of the target saves it. */
+  readonly #versionsKept = new Map<string, string>();
   readonly #secretsChanged: Emitter<void>;
   #isWatched = false;
   /** Loaded once the mesh has a target. */
@@ -252,13 +254,14 @@ export class Targets implements Service {
   ): Promise<{ readonly hostKey: string } | { readonly id: string }> {
     await this.#load();
     const { sshPlace, sshSettingsToStore } = await import("./ssh-target.ts");
+    const { findAt } = await import("./target-identity.ts");
     const { testTarget } = await import("./verify.ts");
     if (settings.kind === "ssh" && settings.hostKey === undefined) {
       const { fetchHostKey } = await import("@pi-controller/hosts/ssh");
       return { hostKey: await fetchHostKey(sshPlace(settings)) };
     }
     const id = this.#components.newId();
-    const target = await this.#components.openTarget(settings, { mountPoints: this.#mountPoints() });
+    const target = await this.#open(id, settings);
     if (lacksKit && target.isShare === true) {
       target.close();
       throw kitRequired();
@@ -266,7 +269,8 @@ export class Targets implements Service {
     await testTarget(target, `pi-controller-test-${id}`).finally(() => target.close());
     const stored = await sshSettingsToStore(settings);
     const added = await this.#additions.run(async () => {
-      const existing = await this.#findAt(stored);
+      const records = this.#components.own.collection(targetsCollection).all();
+      const existing = await findAt(stored, records, (each) => this.#settingsOf(each));
       if (existing === undefined) {
         beginChange?.();
         await this.#create(id, stored, target.mountPoint);
@@ -320,31 +324,19 @@ export class Targets implements Service {
   async #replaceLogin(id: string, settings: TargetSettings, mayBeSame: boolean): Promise<void> {
     const { own } = this.#components;
     const { hasSameLogin } = await import("./target-identity.ts");
-    const record = this.#get(id);
+    const { versionsKept, ...record } = this.#get(id);
+    this.#versionsKept.delete(id);
     const current = this.#settingsOf(id);
-    if (current !== undefined && hasSameLogin(current, settings)) {
+    const isSame = current !== undefined && hasSameLogin(current, settings);
+    if (isSame && versionsKept === undefined) {
       if (mayBeSame) return;
       throw new MeshError("ALREADY_EXISTS", `This node already has the backup target ${record.place}`);
     }
-    await this.#store(id, settings);
+    if (!isSame) await this.#store(id, settings);
     await own
       .collection(targetsCollection)
       .put(id, { ...record, ...this.#digestOf(id), place: settings.place, problem: null });
     this.#checkedMs.delete(id);
-  }
-
-  /** This node's target at the same location, however it was spelled. */
-  async #findAt(settings: TargetSettings): Promise<TargetRecord | undefined> {
-    const { own } = this.#components;
-    const { locationOf } = await import("./target-identity.ts");
-    const location = await locationOf(settings);
-    for (const record of own.collection(targetsCollection).all()) {
-      if (record.kind !== settings.kind) continue;
-      const other = this.#settingsOf(record.id) ?? { ...settings, place: record.place };
-      // Its drive may hang, or its address may date from before addresses were checked this strictly.
-      if ((await locationOf(other).catch(() => undefined)) === location) return record;
-    }
-    return undefined;
   }
 
   /** @throws MeshError NOT_FOUND, naming the node that has the target if another one does */
@@ -356,24 +348,23 @@ export class Targets implements Service {
     throw new MeshError("NOT_FOUND", `Backup target ${id} not found${hint}`);
   }
 
-  #mountPoints(): readonly string[] {
-    const records = this.#components.own.collection(targetsCollection).all();
-    return records.flatMap(({ mountPoint }) => mountPoint ?? []);
-  }
-
   /** Connects to a target whose credentials this node has. The caller closes it. @throws MeshError NOT_FOUND; and as `openTarget` */
   async open(id: string): Promise<CopyTarget> {
     await this.#load();
     const shared = this.#shared.loaded?.settingsOf(id);
-    if (shared !== undefined) return this.#components.openTarget(shared);
+    if (shared !== undefined) return this.#open(id, shared);
     const { mountPoint } = this.#get(id);
     const settings = this.#folders.get(id);
     if (settings === undefined)
       throw new MeshError("NOT_FOUND", `Cannot open backup target ${id}: ${FORGOTTEN}`);
-    return this.#components.openTarget(settings, {
-      lastMountPoint: mountPoint,
-      mountPoints: this.#mountPoints(),
-    });
+    return this.#open(id, settings, mountPoint);
+  }
+
+  #open(id: string, settings: TargetSettings, lastMountPoint?: string): Promise<CopyTarget> {
+    const { openTarget, own } = this.#components;
+    const records = own.collection(targetsCollection).all();
+    const drives = { lastMountPoint, mountPoints: records.flatMap(({ mountPoint }) => mountPoint ?? []) };
+    return openTarget(settings, drives, (reason) => this.#versionsKept.set(id, reason));
   }
 
   /** Whether this node can `remove` a target. */
@@ -474,8 +465,7 @@ export class Targets implements Service {
     let problem: string | null = null;
     this.#checkedMs.set(id, now());
     try {
-      const drives = { lastMountPoint: before.mountPoint, mountPoints: this.#mountPoints() };
-      const target = await abortable(this.#components.openTarget(settings, drives), signal);
+      const target = await abortable(this.#open(id, settings, before.mountPoint), signal);
       await abortable(sync.run(target, signal), signal).finally(() => target.close());
     } catch (error) {
       if (signal.aborted) return;
@@ -484,7 +474,10 @@ export class Targets implements Service {
         logger.warn({ target: id, problem }, "Could not copy backups to a target");
       if (before.problem === null) this.#components.onCopyFailed?.(id, problem, nodes.self);
     }
-    const after = { ...sync.record, problem };
+    const versionsKept = before.versionsKept ?? this.#versionsKept.get(id);
+    if (versionsKept !== before.versionsKept)
+      logger.warn({ target: id, problem: versionsKept }, "A backup target keeps deleted files");
+    const after = { ...sync.record, problem, ...(versionsKept !== undefined && { versionsKept }) };
     // Another holder may have removed the target meanwhile.
     if (this.#settingsOf(id) !== undefined && !isDeepStrictEqual(after, before))
       await own.collection(targetsCollection).put(id, after);

@@ -29,6 +29,7 @@ it.each([
   "https://nas:port/pis",
   "https://id:secret@nas/pis",
   "https://nas/pis/../other",
+  "https://nas/arn:aws:s3:::pis",
 ])("rejects the address %s", (place) => {
   expect(() => parseS3Address(place)).toThrow("Invalid target: place: must");
 });

@@ -24,6 +24,9 @@ export function parseS3Address(place: string): S3Address {
   if ([bucket, ...folders].some((segment) => segment === "." || segment === "..")) {
     throw wrongField("place", "must not contain . or .. as a folder");
   }
+  // The SDK would take it for the name of one of Amazon's access points.
+  if (bucket.startsWith("arn:"))
+    throw wrongField("place", "must have a bucket's name after the host, not its ARN");
   return { server: new URL(origin), bucket, folders };
 }
 

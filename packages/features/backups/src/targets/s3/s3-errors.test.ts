@@ -51,5 +51,5 @@ it("truncates a non-XML response, and strips secrets and control characters", ()
 
 it("names the host when the DNS lookup fails", () => {
   const lookup = Object.assign(new Error("getaddrinfo"), { code: "ENOTFOUND", hostname: "s3.example.org" });
-  expect(connectionError(lookup, REQUEST.address).message).toContain("s3.example.org was not found");
+  expect(connectionError(lookup, REQUEST.address, 0).message).toContain("s3.example.org was not found");
 });

@@ -3,12 +3,12 @@ import { errorCode } from "@pi-controller/runtime";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
 import { wrongField } from "../copy-target.ts";
 import type { S3Address } from "./s3-address.ts";
-import { elementText } from "./xml.ts";
 
 const MAX_QUOTED_CHARACTERS = 200;
 /** S3 refuses a request whose date is further off than this. */
 const MAX_SKEW_MINUTES = 15;
 const UNTRUSTED_CERTIFICATE = /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF/;
+const ENTITIES: Readonly<Record<string, string>> = { amp: "&", apos: "'", gt: ">", lt: "<", quot: '"' };
 
 /** An HTTP response with its body as text. */
 export interface S3Answer {
@@ -19,12 +19,30 @@ export interface S3Answer {
 
 export interface FailedRequest {
   readonly address: S3Address;
-  /** The request's purpose, as in "may not read". */
-  readonly action: "read" | "write" | "delete";
+  /** The request's purpose, as in "may not read files". */
+  readonly action: "read" | "write" | "delete" | "list the versions of" | "delete the versions of";
   readonly region: string;
   /** Removed from whatever is quoted. */
   readonly secretAccessKey: string;
   readonly nowMs: number;
+}
+
+/** A request that the server refused. The answer lets callers handle the refusals that they expect. */
+export class S3Refusal extends MeshError {
+  /** Private, because it may repeat the signed request, and errors are logged with their fields. */
+  readonly #answer: S3Answer;
+  readonly region: string;
+
+  constructor(answer: S3Answer, request: FailedRequest) {
+    const { code, details, message } = refusalError(answer, request);
+    super(code, message, details);
+    this.#answer = answer;
+    this.region = request.region;
+  }
+
+  get answer(): S3Answer {
+    return this.#answer;
+  }
 }
 
 /** S3's name for the error, such as `NoSuchKey`. */
@@ -67,11 +85,17 @@ export function refusalError(answer: S3Answer, request: FailedRequest): MeshErro
 }
 
 /** Explains a failed lookup, connection or TLS handshake. */
-export function connectionError(error: unknown, { server }: S3Address): MeshError {
+export function connectionError(error: unknown, { server }: S3Address, idleMs: number): MeshError {
+  let cause = describeNetworkError(error);
+  // The SDK's own errors have no code, and are worded for programmers.
+  if (error instanceof Error && errorCode(error) === undefined) {
+    if (error.name === "TimeoutError") cause = `it did not respond for ${idleMs / 1_000} seconds`;
+    if ("$response" in error) cause = "its response is not valid S3";
+  }
   const advice = UNTRUSTED_CERTIFICATE.test(errorCode(error) ?? "")
     ? ". To trust it, copy the authority's .crt file to /usr/local/share/ca-certificates on the node, and run sudo update-ca-certificates"
     : "";
-  return new MeshError("UNAVAILABLE", `Cannot use ${server.host}: ${describeNetworkError(error)}${advice}`);
+  return new MeshError("UNAVAILABLE", `Cannot use ${server.host}: ${cause}${advice}`);
 }
 
 function knownError(answer: S3Answer, request: FailedRequest): MeshError | undefined {
@@ -163,6 +187,14 @@ function quote(answer: S3Answer, request: FailedRequest): string {
       ? (elementText(text, "title") ?? text.replaceAll(/<[^<>]*>/g, " "))
       : [code, elementText(text, "Message")].filter(Boolean).join(": ");
   return [`HTTP ${status}`, printable(said, request)].filter(Boolean).join(", ");
+}
+
+/** The text of the first element with this name, also in a web page; undefined if there is none, or it is empty. */
+function elementText(xml: string, name: string): string | undefined {
+  const text = new RegExp(`<${name}(?:\\s[^>]*)?>([^<]+)</${name}>`, "i").exec(xml)?.[1];
+  return text?.replaceAll(/&(?:#(\d{1,5})|(\w+));/g, (entity, code?: string, named?: string) =>
+    code === undefined ? (ENTITIES[named ?? ""] ?? entity) : String.fromCodePoint(Number(code)),
+  );
 }
 
 function printable(text: string, { secretAccessKey }: FailedRequest): string {

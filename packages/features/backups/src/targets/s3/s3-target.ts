@@ -1,15 +1,13 @@
 import { createHash } from "node:crypto";
-import type { IncomingMessage } from "node:http";
-import { buffer, text } from "node:stream/consumers";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import type { ByteRange, ListedFile } from "@pi-controller/hosts/ssh";
-import { MeshError } from "@pi-controller/schema";
+import { errorMessage } from "@pi-controller/runtime";
 import { type CopyTarget, type TargetSettings, wrongField } from "../copy-target.ts";
-import { bodyOf } from "./request-body.ts";
+import { Bucket, incompleteList } from "./bucket.ts";
 import { parseS3Address } from "./s3-address.ts";
-import { S3Client, S3ResponseError } from "./s3-client.ts";
-import { s3ErrorCode } from "./s3-errors.ts";
+import { S3Refusal, s3ErrorCode } from "./s3-errors.ts";
 import { putObject, uploadFile } from "./upload.ts";
-import { elementText } from "./xml.ts";
 
 const RANGE_NOT_SATISFIABLE = 416;
 const PROBE = "pi-controller-test";
@@ -17,14 +15,13 @@ const PROBE = "pi-controller-test";
 /**
  * A bucket of an S3 service, addressed by path: `https://s3.example.org/BUCKET`, optionally followed by a folder.
  *
+ * @param onVersionsKept see `openTarget`
  * @throws MeshError INVALID_ARGUMENT naming the field
  */
-export async function s3Target({
-  place,
-  region,
-  targetPassword,
-  userName,
-}: TargetSettings): Promise<CopyTarget> {
+export async function s3Target(
+  { place, region, targetPassword, userName }: TargetSettings,
+  onVersionsKept?: (reason: string) => void,
+): Promise<CopyTarget> {
   const address = parseS3Address(place);
   // Both go into an HTTP header.
   if (userName === undefined || !/^[ -~]+$/.test(userName))
@@ -33,92 +30,125 @@ export async function s3Target({
     throw wrongField("region", "must be a region, such as eu-central-1");
   if (targetPassword === undefined) throw wrongField("targetPassword", "must be the secret access key");
   const credentials = { accessKeyId: userName, secretAccessKey: targetPassword };
-  const client = await S3Client.open({ address, credentials, region });
+  const bucket = await Bucket.open({ address, credentials, region });
   return {
-    write: async (name, content) => putObject(client, name, await bodyOf(content)),
-    writeFile: (name, file) => uploadFile(client, name, file),
-    read: (name, range) =>
-      range ? readRange(client, name, range) : client.stream({ method: "GET", name }, buffer),
-    list: (subfolder) => list(client, [...address.folders, subfolder, ""].join("/")),
-    sizeOf: (name) => sizeOf(client, name),
-    hashOf: (name) => client.stream({ method: "GET", name }, sha256Of),
-    remove: (name) => remove(client, name),
-    close: () => client.close(),
+    write: (name, content) => putObject(bucket, name, () => Readable.from([content])),
+    writeFile: (name, file) => uploadFile(bucket, name, file),
+    read: (name, range) => read(bucket, name, range),
+    list: (subfolder) => list(bucket, subfolder),
+    sizeOf: (name) => sizeOf(bucket, name),
+    hashOf: (name) => download(bucket, name, sha256Of),
+    remove: (name) => remove(bucket, name, onVersionsKept),
+    close: () => bucket.close(),
   };
 }
 
-function readRange(client: S3Client, name: string, { bytes, offset }: ByteRange): Promise<Uint8Array> {
-  const headers = { range: `bytes=${offset}-${offset + bytes - 1}` };
-  return client.stream({ method: "GET", name, headers }, async (response) => {
-    const content = await buffer(response);
-    // A server that ignores the range sends the whole file. The status does not tell: rclone sends a part with 200.
-    return content.length <= bytes ? content : content.subarray(offset, offset + bytes);
+function download<T>(
+  bucket: Bucket,
+  name: string,
+  consume: (body: Readable, contentRange?: string) => Promise<T>,
+  range?: ByteRange,
+): Promise<T> {
+  const part = range && { Range: `bytes=${range.offset}-${range.offset + range.bytes - 1}` };
+  return bucket.run("read", async (s3) => {
+    const { Body, ContentRange } = await s3.getObject({ ...bucket.locate(name), ...part });
+    return consume(Body as Readable, ContentRange);
   });
 }
 
-/** Uses ListObjectsV2, which returns up to 1,000 keys at a time. */
-async function list(client: S3Client, prefix: string): Promise<readonly ListedFile[]> {
+async function read(bucket: Bucket, name: string, range?: ByteRange): Promise<Uint8Array> {
+  const content = await download(bucket, name, (body) => buffer(body), range);
+  // A server that ignores the range sends the whole file. The status does not tell: rclone sends a part with 200.
+  if (range === undefined || content.length <= range.bytes) return content;
+  return content.subarray(range.offset, range.offset + range.bytes);
+}
+
+async function list(bucket: Bucket, subfolder: string): Promise<readonly ListedFile[]> {
+  const { Key: prefix, ...place } = bucket.locate(`${subfolder}/`);
   const files: ListedFile[] = [];
   let token: string | undefined;
   do {
-    const query = { "list-type": "2", prefix, ...(token !== undefined && { "continuation-token": token }) };
-    const page = await client.stream({ method: "GET", name: undefined, query }, text);
-    token = elementText(page, "NextContinuationToken");
-    const isCutShort = token === undefined && elementText(page, "IsTruncated") === "true";
-    if (isCutShort || !page.includes("</ListBucketResult>"))
-      throw new MeshError("UNAVAILABLE", "The S3 server sent an incomplete list of files");
-    for (const [entry] of page.matchAll(/<Contents>[^]*?<\/Contents>/g)) {
-      const key = elementText(entry, "Key") ?? "";
-      if (!key.endsWith("/"))
-        files.push({ path: key.slice(prefix.length), bytes: Number(elementText(entry, "Size")) });
-    }
+    const query = { ...place, Prefix: prefix, ContinuationToken: token };
+    const page = await bucket.run("read", (s3) => s3.listObjectsV2(query));
+    token = page.NextContinuationToken || undefined;
+    if (token === undefined && page.IsTruncated) throw incompleteList();
+    for (const { Key: key = "", Size: bytes = 0 } of page.Contents ?? [])
+      if (!key.endsWith("/")) files.push({ path: key.slice(prefix.length), bytes });
   } while (token !== undefined);
   return files;
 }
 
 /** Asks for the first byte, because the answer to a HEAD request could not say why it failed. */
-async function sizeOf(client: S3Client, name: string): Promise<number | undefined> {
+async function sizeOf(bucket: Bucket, name: string): Promise<number | undefined> {
   try {
-    return await client.stream({ method: "GET", name, headers: { range: "bytes=0-0" } }, totalBytesOf);
+    return await download(bucket, name, totalBytesOf, { offset: 0, bytes: 1 });
   } catch (error) {
-    if (!(error instanceof S3ResponseError)) throw error;
+    if (!(error instanceof S3Refusal)) throw error;
     if (error.answer.status === RANGE_NOT_SATISFIABLE) return 0;
     const code = s3ErrorCode(error.answer);
     // Amazon reports a missing file as AccessDenied if the access key may not list the bucket.
-    if (code === "AccessDenied") await requireReadAccess(client);
+    if (code === "AccessDenied") await requireReadAccess(bucket);
     else if (code !== "NoSuchKey" && code !== "NoSuchBucket") throw error;
     return undefined;
   }
 }
 
-/** Reads a file that is known to exist. @throws S3ResponseError */
-async function requireReadAccess(client: S3Client): Promise<void> {
-  await putObject(client, PROBE, await bodyOf(Buffer.from("Pi-Controller is checking its access.\n")));
-  try {
-    await client.call({ method: "GET", name: PROBE });
-  } finally {
-    await remove(client, PROBE);
-  }
+/** Reads a file that is known to exist. @throws S3Refusal */
+async function requireReadAccess(bucket: Bucket): Promise<void> {
+  await putObject(bucket, PROBE, () =>
+    Readable.from([Buffer.from("Pi-Controller is checking its access.\n")]),
+  );
+  await read(bucket, PROBE).finally(() => remove(bucket, PROBE));
 }
 
 /** A server that ignores the range sends the whole file. */
-async function totalBytesOf(response: IncomingMessage): Promise<number> {
+async function totalBytesOf(body: Readable, contentRange = ""): Promise<number> {
   let received = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) received += chunk.length;
-  return Number(/\/(\d+)$/.exec(response.headers["content-range"] ?? "")?.[1] ?? received);
+  for await (const chunk of body as AsyncIterable<Buffer>) received += chunk.length;
+  return Number(/\/(\d+)$/.exec(contentRange)?.[1] ?? received);
 }
 
-async function sha256Of(response: IncomingMessage): Promise<string> {
+async function sha256Of(body: Readable): Promise<string> {
   const hash = createHash("sha256");
-  for await (const chunk of response as AsyncIterable<Buffer>) hash.update(chunk);
+  for await (const chunk of body as AsyncIterable<Buffer>) hash.update(chunk);
   return hash.digest("hex");
 }
 
-async function remove(client: S3Client, name: string): Promise<void> {
-  try {
-    await client.call({ method: "DELETE", name });
-  } catch (error) {
-    // Amazon reports success for a missing file, but not every service does.
-    if (!(error instanceof S3ResponseError && s3ErrorCode(error.answer) === "NoSuchKey")) throw error;
+async function remove(
+  bucket: Bucket,
+  name: string,
+  onVersionsKept?: (reason: string) => void,
+): Promise<void> {
+  const deletion = await bucket
+    .run("delete", (s3) => s3.deleteObject(bucket.locate(name)))
+    .catch(unlessMissing);
+  if (!deletion?.DeleteMarker && deletion?.VersionId === undefined) return;
+  // The file is hidden by now. Owners withhold this right on purpose, so a refusal must not stop backups.
+  await removeVersions(bucket, name).catch((error: unknown) => onVersionsKept?.(errorMessage(error)));
+}
+
+/** Delete markers go last, since removing one would bring back any version that is left. */
+async function removeVersions(bucket: Bucket, name: string): Promise<void> {
+  const file = bucket.locate(name);
+  const [versions, markers]: [(string | undefined)[], (string | undefined)[]] = [[], []];
+  const idsIn = (entries: readonly { Key?: string | undefined; VersionId?: string | undefined }[] = []) =>
+    entries.filter(({ Key }) => Key === file.Key).map(({ VersionId }) => VersionId);
+  for (let start = {}, isDone = false; !isDone;) {
+    const query = { Bucket: file.Bucket, Prefix: file.Key, ...start };
+    const page = await bucket.run("list the versions of", (s3) => s3.listObjectVersions(query));
+    versions.push(...idsIn(page.Versions));
+    markers.push(...idsIn(page.DeleteMarkers));
+    start = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
+    isDone = !page.IsTruncated || !page.NextKeyMarker;
   }
+  for (const id of [...versions, ...markers])
+    await bucket
+      .run("delete the versions of", (s3) => s3.deleteObject({ ...file, VersionId: id }))
+      .catch(unlessMissing);
+}
+
+/** Amazon reports success for deleting what is missing, but not every service does. */
+function unlessMissing(error: unknown): undefined {
+  const code = error instanceof S3Refusal ? s3ErrorCode(error.answer) : undefined;
+  if (code !== "NoSuchKey" && code !== "NoSuchVersion") throw error;
 }

@@ -1,0 +1,126 @@
+// What goes over the wire, and answers that the servers in test/integration/s3-target.test.ts do not give.
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { s3Target } from "./s3-target.ts";
+
+const CONTENT = Buffer.from("content");
+
+/** Opens a target on a server that gives these answers. */
+async function open(
+  answer: (request: IncomingMessage, response: ServerResponse) => unknown,
+  region?: string,
+) {
+  const requests: IncomingMessage[] = [];
+  const kept: string[] = [];
+  const server = createServer((request, response) => {
+    requests.push(request);
+    request.resume().on("end", () => answer(request, response));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const settings = { kind: "s3", place: `${origin}/pis`, userName: "id", targetPassword: "key" } as const;
+  const target = await s3Target({ ...settings, ...(region && { region }) }, (reason) => kept.push(reason));
+  onTestFinished(() => {
+    target.close();
+    server.close().closeAllConnections();
+  });
+  return { kept, origin, requests, target };
+}
+
+const accept = (_: IncomingMessage, response: ServerResponse) => response.end();
+
+it("signs the type of an upload, as Ceph demands", async () => {
+  const { requests, target } = await open(accept);
+  await target.write("file", CONTENT);
+  expect(requests[0]?.headers.authorization).toMatch(/SignedHeaders=\S*content-md5;content-type;/);
+});
+
+it("sends nothing that only Amazon understands", async () => {
+  const { requests, target } = await open(accept);
+  await target.write("file", CONTENT);
+  await target.read("file");
+  expect(requests.map(({ url }) => url)).toEqual(["/pis/file", "/pis/file"]);
+  expect(requests.flatMap(({ headers }) => Object.keys(headers)).join()).not.toMatch(
+    /checksum|trailer|encoding|expect/,
+  );
+});
+
+it("signs for a region that is no host name", async () => {
+  const { requests, target } = await open(accept, "my_home.lan");
+  await target.remove("file");
+  expect(requests[0]?.headers.authorization).toMatch(/Credential=id\/\d+\/my_home\.lan\/s3\//);
+});
+
+it("looks for no AWS setting in the environment, and so for no configuration file", async () => {
+  const { origin, target } = await open(accept);
+  // If the SDK did look for a metadata service, it must find only this test's server.
+  vi.stubEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT", origin);
+  const [original, read] = [process.env, new Set<string>()];
+  process.env = new Proxy(original, { get: (env, name: string) => read.add(name) && env[name] });
+  onTestFinished(() => {
+    process.env = original;
+    vi.unstubAllEnvs();
+  });
+  await target.write("file", CONTENT);
+  await target.read("file");
+  await target.remove("file");
+  expect([...read].filter((name) => /^AWS_(?!.*WARNING)/.test(name))).toEqual([]);
+});
+
+it.each([
+  "",
+  "<ListBucketResult><Contents><Key>data/a</Key></Contents>",
+  "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
+])("does not take %j for a complete list", async (body) => {
+  const { target } = await open((_, response) => response.end(body));
+  await expect(target.list("data")).rejects.toThrow("incomplete list");
+});
+
+it("says plainly that an answer is not S3's", async () => {
+  const { target } = await open((_, response) => response.end("<ListBucketResult><a></ListBucketResult>"));
+  await expect(target.list("data")).rejects.toThrow(/: its response is not valid S3$/);
+});
+
+it("repeats a download that breaks off", async () => {
+  const { requests, target } = await open((_, response) => {
+    response.setHeader("content-length", CONTENT.length);
+    if (requests.length > 1) response.end(CONTENT);
+    else response.write("con", () => response.destroy());
+  });
+  expect(await target.read("file")).toEqual(CONTENT);
+});
+
+it("cancels a request when it is closed", async () => {
+  const { target } = await open(() => target.close());
+  await expect(target.read("file")).rejects.toThrow("the connection was closed");
+});
+
+it("deletes the versions on every page of their list, and the marker last", async () => {
+  const entry = (kind: string, key: string, id: string) =>
+    `<${kind}><Key>${key}</Key><VersionId>${id}</VersionId></${kind}>`;
+  const more = "<IsTruncated>true</IsTruncated><NextKeyMarker>file</NextKeyMarker>";
+  const { kept, requests, target } = await open(({ method, url = "" }, response) => {
+    if (method === "DELETE") return response.setHeader("x-amz-delete-marker", "true").end();
+    const page = url.includes("key-marker")
+      ? entry("Version", "file", "1") + entry("Version", "file-2", "other")
+      : more + entry("DeleteMarker", "file", "3") + entry("Version", "file", "2");
+    return response.end(`<ListVersionsResult>${page}</ListVersionsResult>`);
+  });
+  await target.remove("file");
+  expect(requests.flatMap(({ url = "" }) => /versionId=(\w+)/.exec(url)?.[1] ?? [])).toEqual(["2", "1", "3"]);
+  expect(kept).toEqual([]);
+});
+
+it("names the missing right if it may not list versions", async () => {
+  const { kept, target } = await open(({ method }, response) =>
+    method === "DELETE"
+      ? response.setHeader("x-amz-delete-marker", "true").end()
+      : response.writeHead(403).end("<Error><Code>AccessDenied</Code></Error>"),
+  );
+  await target.remove("file");
+  expect(kept).toEqual([
+    expect.stringContaining("not allowed to list the versions of files in the bucket pis"),
+  ]);
+});

@@ -1,9 +1,12 @@
 // What goes over the wire, and answers that the servers in test/integration/s3-target.test.ts do not give.
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { Agent, createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { parseS3Address } from "./s3-address.ts";
+import { connectionError } from "./s3-errors.ts";
 import { s3Target } from "./s3-target.ts";
+import { sdkClient } from "./sdk-client.ts";
 
 const CONTENT = Buffer.from("content");
 
@@ -55,7 +58,8 @@ it("signs for a region that is no host name", async () => {
 
 it("looks for no AWS setting in the environment, and so for no configuration file", async () => {
   const { origin, target } = await open(accept);
-  // If the SDK did look for a metadata service, it must find only this test's server.
+  // Even if this test fails, the SDK must find neither a real metadata service nor the user's files.
+  for (const name of ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"]) vi.stubEnv(name, "/dev/null");
   vi.stubEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT", origin);
   const [original, read] = [process.env, new Set<string>()];
   process.env = new Proxy(original, { get: (env, name: string) => read.add(name) && env[name] });
@@ -90,6 +94,14 @@ it("repeats a download that breaks off", async () => {
     else response.write("con", () => response.destroy());
   });
   expect(await target.read("file")).toEqual(CONTENT);
+});
+
+it("says for how long a server has been silent", async () => {
+  const address = parseS3Address(`${(await open(() => {})).origin}/pis`);
+  const credentials = { accessKeyId: "id", secretAccessKey: "key" };
+  const s3 = sdkClient({ address, agent: new Agent(), credentials, idleMs: 50, region: "auto" });
+  const error = await s3.getObject({ Bucket: "pis", Key: "file" }).catch((thrown: unknown) => thrown);
+  expect(connectionError(error, address, 50).message).toMatch(/: it did not respond for 0.05 seconds$/);
 });
 
 it("cancels a request when it is closed", async () => {

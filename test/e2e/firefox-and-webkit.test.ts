@@ -71,16 +71,17 @@ describe.skipIf(skipWithout(capabilities.otherBrowsers)).each(["firefox", "webki
       await browser.waitForText("nav");
     }
 
-    /** Switches the lamp on by its tile, and off by the API, which the tile must follow. */
+    /** Switches the lamp on by the API, which the tile must follow, and off by the tile. */
     async function switchLamp(step: string): Promise<void> {
       await browser.waitForText(".device-tile", "Off");
-      await browser.click(".device-tile [role=switch]");
-      await browser.waitForText(".device-tile:has([aria-checked=true])", "On");
-      const { body } = await peer.send("GET", "/api/v2/devices/lamp", undefined);
-      expect(body).toMatchObject({ state: { values: { on: 1 } } });
+      await post("devices/lamp/state", { value: "on" });
+      await browser.waitForText(".device-tile", "On");
       await browser.screenshot(`${engine}-${step}`);
-      await post("devices/lamp/state", { value: "off" });
+      // A tile ignores taps just after it has moved.
+      await browser.click("html:not([data-moved], :has([data-moved])) [role=switch]:enabled");
       await browser.waitForText(".device-tile", "Off");
+      const { body } = await peer.send("GET", "/api/v2/devices/lamp", undefined);
+      expect(body).toMatchObject({ state: { values: { on: 0 } } });
     }
 
     it("logs in and shows the overview", async () => {
@@ -92,11 +93,13 @@ describe.skipIf(skipWithout(capabilities.otherBrowsers)).each(["firefox", "webki
 
     it("switches a tile on Home", async () => {
       await browser.open(`${peer.url}/home`);
+      await browser.waitForText("main", "No emergency kit");
       await switchLamp("home");
     });
 
     it("switches a tile behind a proxy without WebSockets", async () => {
       await logIn(`${proxyUrl}/home`);
+      await browser.waitForText("main", "No emergency kit");
       await switchLamp("home-without-websockets");
     });
 

@@ -1,7 +1,7 @@
 import type { Alert } from "../contract/index.ts";
 import { idsOf } from "./journal.ts";
 import type { Form } from "./message.ts";
-import { criticalFirst } from "./threads.ts";
+import { criticalFirst, isCritical } from "./threads.ts";
 import type { FailureKind } from "./transport.ts";
 
 export interface Batch {
@@ -28,13 +28,16 @@ export class BatchPlan {
     return this.#suspects.size > 0;
   }
 
-  /** @param usual the batch to send if nothing has failed. A summary is never split, since the budget would not allow that */
+  /** @param usual the batch to send if nothing has failed. While the budget is low, only critical alerts go singly */
   next(ready: readonly Alert[], usual: Batch): Batch | undefined {
     const readyIds = new Set(idsOf(ready));
     const alerts = this.#batch?.alerts.filter(({ id }) => readyIds.has(id)) ?? [];
-    const suspect = [...criticalFirst(ready), ...ready].find(({ id }) => this.#suspects.has(id));
+    const suspect = [
+      ...(usual.form === "full" ? criticalFirst(ready) : ready.filter(isCritical)),
+      ...ready,
+    ].find(({ id }) => this.#suspects.has(id));
     if (this.#batch !== undefined && alerts.length > 0) this.#batch = { ...this.#batch, alerts };
-    else if (suspect !== undefined && usual.form === "full")
+    else if (suspect !== undefined && (usual.form === "full" || isCritical(suspect)))
       this.#batch = { alerts: [suspect], form: "full" };
     else {
       this.reset();
@@ -55,7 +58,7 @@ export class BatchPlan {
     if (this.#batch === undefined || !isRefused) return false;
     const { alerts, form } = this.#batch;
     if (form === "notice") this.reset();
-    else if (form === "full" && alerts.length > 1)
+    else if (alerts.length > 1 && (form === "full" || (form === "summary" && alerts.some(isCritical))))
       [this.#batch, this.#suspects] = [undefined, new Set(idsOf(alerts))];
     else this.#batch = { alerts, form: form === "title" ? "notice" : "title" };
     return form !== "notice";

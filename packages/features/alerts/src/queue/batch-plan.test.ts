@@ -1,0 +1,21 @@
+import { expect, it } from "vitest";
+import type { Alert } from "../contract/index.ts";
+import { BatchPlan } from "./batch-plan.ts";
+
+it("sends the critical alert of a refused summary in full, before it shortens the others", () => {
+  const alertOf = (id: string, severity: string) => ({ id, title: id, severity }) as Alert;
+  const [motion, door, smoke] = [
+    alertOf("motion", "info"),
+    alertOf("door", "info"),
+    alertOf("smoke", "critical"),
+  ];
+  const plan = new BatchPlan();
+  const next = (...alerts: Alert[]) => plan.next(alerts, { alerts, form: "summary" });
+  next(motion, door, smoke);
+  plan.failed("refused");
+  expect(next(motion, door, smoke)).toEqual({ alerts: [smoke], form: "full" });
+  plan.delivered();
+  expect(next(motion, door)?.form).toBe("summary");
+  plan.failed("refused");
+  expect(next(motion, door)).toEqual({ alerts: [motion, door], form: "title" });
+});

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { localAccess, type RootAccess } from "@pi-controller/hosts";
 import { assert, describe, expect, it } from "vitest";
 import { readComposeOutput } from "../plan/index.ts";
@@ -28,8 +28,9 @@ async function ownerGiven(
   const access: RootAccess = {
     ...local,
     async run(program, args, options) {
-      if (program !== "docker" && program !== "chown") return local.run(program, args, options);
-      if (program === "chown") owner = args.at(-2);
+      const isChown = [program, ...args].includes("chown");
+      if (program !== "docker" && !isChown) return local.run(program, args, options);
+      if (isChown) owner = args.at(program === "chown" ? -2 : -1);
       const stdout =
         args[0] === "cp" ? execFileSync("tar", ["-cf-", "-C", image, "passwd"]).toString() : "id";
       return { exitCode: 0, stdout, stderr: "" };
@@ -82,6 +83,15 @@ describe("a relative mount", () => {
   it("belongs to the service's user even if it is read-only, but only if it is a private file", async () => {
     expect(await ownerGiven({ user: "1000", isReadOnly: true, mode: 0o600 })).toBe("1000");
     expect(await ownerGiven({ user: "1000", isReadOnly: true, mode: 0o644 })).toBeUndefined();
+  });
+
+  it("is readable for all if it is a private file that services share under different users", async () => {
+    const project = temporaryFolder();
+    const path = `${project}/key`;
+    writeFileSync(path, "", { mode: 0o600 });
+    const mounts = ["472", "65534"].map((owner) => ({ path, owner, isPrivateFile: true }));
+    await giveMountsToOwners(localAccess(), project, mounts);
+    expect(statSync(path).mode & 0o777).toBe(0o644);
   });
 
   it("keeps its owner once it exists", async () => {

@@ -4,6 +4,7 @@ import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { isWithin } from "../files/paths.ts";
 import type { ComposeApp } from "../plan/facts.ts";
 import { mountsOf } from "../plan/mounts.ts";
+import { changeFile } from "./change-file.ts";
 import { docker, dockerOn } from "./docker.ts";
 import type { OverrideInput } from "./override.ts";
 
@@ -11,6 +12,7 @@ export interface OwnedMount {
   readonly path: string;
   /** `UID` or `UID:GID`; absent for root. */
   readonly owner?: string;
+  readonly isPrivateFile?: boolean;
 }
 
 /**
@@ -47,7 +49,8 @@ export async function findNewMounts(
     const image = images[service.name];
     if (paths.length === 0 || image === undefined) continue;
     const owner = await findOwner(access, image.id, service.user || image.user || "root");
-    if (owner !== undefined) mounts.push(...paths.map((path) => ({ path, owner })));
+    if (owner !== undefined)
+      mounts.push(...paths.map((path) => ({ path, owner, isPrivateFile: privateFiles.includes(path) })));
   }
   // A mount inside another one comes later, and so keeps its own owner.
   return mounts.toSorted((one, other) => one.path.length - other.path.length);
@@ -61,12 +64,17 @@ export async function giveMountsToOwners(
 ): Promise<void> {
   const realPathOf = async (path: string): Promise<string> =>
     (await runChecked(access, "realpath", ["--canonicalize-missing", path])).trimEnd();
-  for (const { owner, path } of mounts) {
+  const userOf = (owner = ""): string | undefined => owner.split(":")[0];
+  for (const { isPrivateFile, owner, path } of mounts) {
+    const realPath = (await realPathOf(project)) + path.slice(project.length);
     // A container may have planted a link to a folder of the node.
-    if ((await realPathOf(path)) !== (await realPathOf(project)) + path.slice(project.length)) continue;
+    if ((await realPathOf(path)) !== realPath) continue;
     if (!(await access.exists(path))) await runChecked(access, "mkdir", ["--parents", path]);
-    if (owner !== undefined)
-      await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
+    if (owner === undefined) continue;
+    // A file has only one owner, so services that share it under different users need it readable.
+    const isShared = mounts.some((other) => other.path === path && userOf(other.owner) !== userOf(owner));
+    if (isPrivateFile) await changeFile(access, realPath, isShared ? ["chmod", "go+r"] : ["chown", owner]);
+    else await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
   }
 }
 

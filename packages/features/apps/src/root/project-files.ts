@@ -2,6 +2,7 @@
 import { dirname } from "node:path";
 import { listFolder, type RootAccess, runChecked, unfinished } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
+import { changeFile } from "./change-file.ts";
 import { placesOf, revisionFolder, stagingFolder } from "./places.ts";
 
 /** Moves a staged revision to the disk, atomically. */
@@ -51,8 +52,10 @@ export async function updateProject(
         `Cannot write ${path}: a symbolic link is in the way in ${project}`,
       );
     }
+    // Other users may enter an adopted folder, so a private .env must stay private.
+    const keepsMode = exists && (await succeeds("test", "-L", project));
     if (isSame) {
-      await runChecked(access, "chmod", [`--reference=${source}`, target]);
+      if (!keepsMode) await changeFile(access, target, ["chmod", `--reference=${source}`]);
       continue;
     }
     // Docker creates a folder where a mounted file is missing.
@@ -63,8 +66,7 @@ export async function updateProject(
       );
     }
     await runChecked(access, "mkdir", ["--parents", dirname(target)]);
-    // Other users may enter an adopted folder, so a private .env must stay private.
-    const mode = exists && (await succeeds("test", "-L", project)) ? [] : ["--preserve=mode"];
+    const mode = keepsMode ? [] : ["--preserve=mode"];
     // In place, so that the file keeps the owner that the app has given it.
     await runChecked(access, "cp", [...mode, "--no-target-directory", source, target]);
     await runChecked(access, "sync", [target]);

@@ -19,3 +19,15 @@ it("sends the critical alert of a refused summary in full, before it shortens th
   plan.failed("refused");
   expect(next(motion, door)).toEqual({ alerts: [motion, door], form: "title" });
 });
+
+it("an old all-clear in a refused summary is sent before the new alarm about the same problem", () => {
+  const allClear = { id: "1", title: "No smoke", severity: "info", thread: "smoke" } as Alert;
+  const alarm = { id: "2", title: "Smoke", severity: "critical", thread: "smoke" } as Alert;
+  const plan = new BatchPlan();
+  const next = (...alerts: Alert[]) => plan.next(alerts, { alerts, form: "summary" });
+  next(allClear, alarm);
+  plan.failed("refused");
+  expect(next(allClear, alarm)?.alerts).toEqual([allClear]);
+  plan.delivered();
+  expect(next(alarm)).toEqual({ alerts: [alarm], form: "full" });
+});

@@ -28,17 +28,17 @@ export class BatchPlan {
     return this.#suspects.size > 0;
   }
 
-  /** @param usual the batch to send if nothing has failed. While the budget is low, only critical alerts go singly */
+  /**
+   * @param usual the batch to send if nothing has failed. If it is a summary, the budget is low, and only threads with a
+   * critical alert are sent singly
+   */
   next(ready: readonly Alert[], usual: Batch): Batch | undefined {
     const readyIds = new Set(idsOf(ready));
     const alerts = this.#batch?.alerts.filter(({ id }) => readyIds.has(id)) ?? [];
-    const suspect = [
-      ...(usual.form === "full" ? criticalFirst(ready) : ready.filter(isCritical)),
-      ...ready,
-    ].find(({ id }) => this.#suspects.has(id));
+    const mayGoSingly = [...criticalFirst(ready), ...(usual.form === "full" ? ready : [])];
+    const suspect = mayGoSingly.find(({ id }) => this.#suspects.has(id));
     if (this.#batch !== undefined && alerts.length > 0) this.#batch = { ...this.#batch, alerts };
-    else if (suspect !== undefined && (usual.form === "full" || isCritical(suspect)))
-      this.#batch = { alerts: [suspect], form: "full" };
+    else if (suspect !== undefined) this.#batch = { alerts: [suspect], form: "full" };
     else {
       this.reset();
       if (ready.length > 0) this.#batch = usual;

@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { userInfo } from "node:os";
 import { localAccess, type RootAccess } from "@pi-controller/hosts";
 import { assert, describe, expect, it } from "vitest";
 import { readComposeOutput } from "../plan/index.ts";
@@ -92,6 +93,18 @@ describe("a relative mount", () => {
     const mounts = ["472", "65534"].map((owner) => ({ path, owner, isPrivateFile: true }));
     await giveMountsToOwners(localAccess(), project, mounts);
     expect(statSync(path).mode & 0o777).toBe(0o644);
+  });
+
+  it("stays private in an adopted folder, even if services share it under different users", async () => {
+    const project = `${temporaryFolder()}/project`;
+    symlinkSync(temporaryFolder(), project);
+    const path = `${project}/key`;
+    writeFileSync(path, "", { mode: 0o600 });
+    // Only root may give a file to another user, so the test's own user comes under two names.
+    const { uid, username } = userInfo();
+    const mounts = [`${uid}`, username].map((owner) => ({ path, owner, isPrivateFile: true }));
+    await giveMountsToOwners(localAccess(), project, mounts);
+    expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
   it("keeps its owner once it exists", async () => {

@@ -7,6 +7,7 @@ import { mountsOf } from "../plan/mounts.ts";
 import { changeFile } from "./change-file.ts";
 import { docker, dockerOn } from "./docker.ts";
 import type { OverrideInput } from "./override.ts";
+import { isAdopted } from "./project-files.ts";
 
 export interface OwnedMount {
   readonly path: string;
@@ -73,8 +74,10 @@ export async function giveMountsToOwners(
     if (owner === undefined) continue;
     // A file has only one owner, so services that share it under different users need it readable.
     const isShared = mounts.some((other) => other.path === path && userOf(other.owner) !== userOf(owner));
-    if (isPrivateFile) await changeFile(access, realPath, isShared ? ["chmod", "go+r"] : ["chown", owner]);
-    else await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
+    if (!isPrivateFile) await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
+    else if (isShared && !(await isAdopted(access, project)))
+      await changeFile(access, realPath, ["chmod", "go+r"]);
+    else await changeFile(access, realPath, ["chown", owner]);
   }
 }
 

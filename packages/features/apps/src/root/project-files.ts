@@ -52,8 +52,7 @@ export async function updateProject(
         `Cannot write ${path}: a symbolic link is in the way in ${project}`,
       );
     }
-    // Other users may enter an adopted folder, so a private .env must stay private.
-    const keepsMode = exists && (await succeeds("test", "-L", project));
+    const keepsMode = exists && (await isAdopted(access, project));
     if (isSame) {
       if (!keepsMode) await changeFile(access, target, ["chmod", `--reference=${source}`]);
       continue;
@@ -71,6 +70,11 @@ export async function updateProject(
     await runChecked(access, "cp", [...mode, "--no-target-directory", source, target]);
     await runChecked(access, "sync", [target]);
   }
+}
+
+/** Whether the project is a link to a user's own folder. Other users may enter such a folder, so its private files must stay private. */
+export async function isAdopted(access: RootAccess, project: string): Promise<boolean> {
+  return (await access.run("test", ["-L", project])).exitCode === 0;
 }
 
 export async function removeOtherRevisions(

@@ -171,7 +171,7 @@ describe.skipIf(skipWithout(capabilities.s3Servers))("an S3 target", () => {
       expect({ kept, stored: await stored() }).toEqual({ kept: [], stored: ["home/apps/pack-2"] });
     });
 
-    it("hides a locked file, and says why its versions stay", async () => {
+    it("reports that Object Lock keeps the versions of a removed file", async () => {
       const { kept, target } = await versioned("locked", { isLocked: true });
       await testTarget(target, "test");
       expect(await target.sizeOf("test")).toBeUndefined();

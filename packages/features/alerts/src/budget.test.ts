@@ -60,7 +60,7 @@ describe("a channel on ntfy.sh", () => {
     expect(await mesh.view("a")).toMatchObject({ state: "ok", waiting: 0 });
   });
 
-  it("keeps its count when all nodes restart, and when another node takes over", async () => {
+  it("remembers how much of its daily quota is used after a restart or a failover", async () => {
     const mesh = await meshWithChannel("ab", HOSTED);
     await chatter(mesh, 65);
     const [first, second] = [await mesh.holder(0), await mesh.holder(1)];
@@ -71,7 +71,7 @@ describe("a channel on ntfy.sh", () => {
     expect(await messagesDuring(mesh, () => chatter(mesh, 15))).toBeLessThanOrEqual(1);
   });
 
-  it("sends at once again a day later", async () => {
+  it("stops holding alerts back a day after its quota ran low", async () => {
     const mesh = await meshWithChannel("a", HOSTED);
     await chatter(mesh, 65);
     mesh.setTime(mesh.clock.now() + DAY_MS);
@@ -79,19 +79,19 @@ describe("a channel on ntfy.sh", () => {
     expect(await messagesDuring(mesh, () => chatter(mesh, 2))).toBe(4);
   });
 
-  it("shares the quota with the mesh's other topics there", async () => {
+  it("splits the daily quota with the mesh's other channels on ntfy.sh", async () => {
     const mesh = await meshWithChannel("a", HOSTED);
     await mesh.create("a", { ...HOSTED, name: "tablet", kind: "ntfy", url: "https://ntfy.sh/other" });
     expect(await messagesDuring(mesh, () => chatter(mesh, 50))).toBe(122);
   });
 });
 
-it("does not gather for a self-hosted server", async () => {
+it("a channel on a self-hosted ntfy server holds no alerts back", async () => {
   const mesh = await meshWithChannel("a");
   expect(await messagesDuring(mesh, () => chatter(mesh, 70))).toBe(140);
 });
 
-it("stays within the quota in any 24 hours, even if every critical alert is new", () => {
+it("a channel stays within its quota in any 24 hours, even if every critical alert is new", () => {
   const fields = { id: "a", topic: "rules", severity: "critical", title: "Smoke", text: "" } as const;
   const alert = newAlert({ ...fields, node: "a" }, 0);
   let journal = emptyJournal;

@@ -284,7 +284,7 @@ export class AlertSender {
       .map(plainAlert);
     const { isGatheringDue, isLow } = this.#budget(record.id, destination);
     const alerts = (isLow ? nextSummary : nextBatch)(ready, limitOf(destination), timeZone());
-    // The other holders may just have told of messages that this node had not counted.
+    // The budget is checked again, because other nodes may just have reported messages that they sent.
     const batch = this.#mayGo(record.id, destination, ready)
       ? this.#plan.next(ready, { alerts, form: isLow ? "summary" : "full" })
       : undefined;

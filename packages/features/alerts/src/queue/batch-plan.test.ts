@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { Alert } from "../contract/index.ts";
 import { BatchPlan } from "./batch-plan.ts";
 
-it("sends the critical alert of a refused summary in full, before it shortens the others", () => {
+it("the critical alert of a refused summary is sent in full before the other alerts are shortened", () => {
   const alertOf = (id: string, severity: string) => ({ id, title: id, severity }) as Alert;
   const [motion, door, smoke] = [
     alertOf("motion", "info"),

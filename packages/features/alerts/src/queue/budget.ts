@@ -19,7 +19,7 @@ const QUOTAS: ReadonlyMap<string, number> = new Map([
 
 /** The share of the quota at which each class of alerts begins to wait for the gathered messages. */
 const SHARES = { ordinary: 0.48, repeatedCritical: 0.6, critical: 0.78 } as const;
-/** Set aside for gathered messages. On ntfy.sh, that is one every half hour. */
+/** The share of the quota that is reserved for gathered messages. On ntfy.sh, it allows one every half hour. */
 const GATHERED_SHARE = 0.192;
 
 /**
@@ -37,9 +37,12 @@ export function dailyQuota(destination: Destination, channels: readonly StoredCh
   return (QUOTAS.get(host) ?? Infinity) / Math.max(sharing.length, 1) / recipients;
 }
 
-/** What a channel may send at one moment. The count is in the journal, which the holders share and each delivery saves anyway. */
+/**
+ * Decides which alerts a channel may send now. When the daily quota runs low, alerts wait and are sent together, in a gathered
+ * message. Sent messages are counted in the channel's journal, so the count survives a restart or a change of the sending node.
+ */
 export class Budget {
-  /** Whether a gathered message may go. It may carry any alert. */
+  /** Whether enough time has passed since the last gathered message to send the next. */
   readonly isGatheringDue: boolean;
   readonly #quota: number;
   readonly #nowMs: number;

@@ -81,7 +81,7 @@ export function summarize(alerts: readonly Alert[]): Alert[] {
   });
 }
 
-/** Like `nextBatch`, for a summary. So no flood outruns the gathered messages. */
+/** The alerts for the next summary. Repeats of a title take the room of one alert, so one message can clear a flood. */
 export function nextSummary(waiting: readonly Alert[], limit: TextLimit, timeZone?: string): Alert[] {
   const ids = new Set(idsOf(nextBatch(summarize(waiting), limit, timeZone)));
   const keys = new Set(waiting.filter(({ id }) => ids.has(id)).map(repeatKey));

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { temporaryFolder } from "../testing/folder-data.ts";
 import { changeFile } from "./change-file.ts";
 
-it("changes a file, but not through a link to it or to its folder", async () => {
+it("a file's mode is changed only if its path has no symbolic link", async () => {
   const [project, node] = [realpathSync(temporaryFolder()), realpathSync(temporaryFolder())];
   writeFileSync(`${node}/key`, "", { mode: 0o600 });
   symlinkSync(`${node}/key`, `${project}/key`);

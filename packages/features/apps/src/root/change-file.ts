@@ -9,7 +9,7 @@ exec "$2" "$3" /proc/self/fd/3`;
  * a check cannot lead root to a file of the node.
  *
  * @param realPath without symbolic links
- * @throws MeshError if it has one by now
+ * @throws MeshError if the path now contains a symbolic link
  */
 export async function changeFile(
   access: RootAccess,

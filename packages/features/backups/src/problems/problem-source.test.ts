@@ -97,7 +97,7 @@ it("lists a target for as long as it fails", async () => {
   expect(await problems()).toEqual([]);
 });
 
-it("tells of a bucket that keeps deleted backups, without a warning", async () => {
+it("a bucket that keeps deleted backups is listed as information, not as a warning", async () => {
   const { problems, putTarget } = await setUp("b");
   await putTarget({ versionsKept: "The object is locked" });
   expect(await problems()).toMatchObject([{ severity: "info", text: "The object is locked." }]);

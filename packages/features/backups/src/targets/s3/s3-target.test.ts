@@ -34,13 +34,13 @@ async function open(
 
 const accept = (_: IncomingMessage, response: ServerResponse) => response.end();
 
-it("signs the type of an upload, as Ceph demands", async () => {
+it("an S3 upload's signature covers Content-Type, as Ceph demands", async () => {
   const { requests, target } = await open(accept);
   await target.write("file", CONTENT);
   expect(requests[0]?.headers.authorization).toMatch(/SignedHeaders=\S*content-md5;content-type;/);
 });
 
-it("sends nothing that only Amazon understands", async () => {
+it("S3 requests have no headers or parameters that only Amazon understands", async () => {
   const { requests, target } = await open(accept);
   await target.write("file", CONTENT);
   await target.read("file");
@@ -50,13 +50,13 @@ it("sends nothing that only Amazon understands", async () => {
   );
 });
 
-it("signs for a region that is no host name", async () => {
+it("an S3 region need not be a valid host name", async () => {
   const { requests, target } = await open(accept, "my_home.lan");
   await target.remove("file");
   expect(requests[0]?.headers.authorization).toMatch(/Credential=id\/\d+\/my_home\.lan\/s3\//);
 });
 
-it("looks for no AWS setting in the environment, and so for no configuration file", async () => {
+it("an S3 target ignores the AWS SDK's environment variables", async () => {
   const { origin, target } = await open(accept);
   // Even if this test fails, the SDK must find neither a real metadata service nor the user's files.
   for (const name of ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"]) vi.stubEnv(name, "/dev/null");
@@ -77,17 +77,17 @@ it.each([
   "",
   "<ListBucketResult><Contents><Key>data/a</Key></Contents>",
   "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
-])("does not take %j for a complete list", async (body) => {
+])("an S3 target refuses the incomplete file list %j", async (body) => {
   const { target } = await open((_, response) => response.end(body));
   await expect(target.list("data")).rejects.toThrow("incomplete list");
 });
 
-it("says plainly that an answer is not S3's", async () => {
+it("malformed XML from an S3 server is reported as an invalid response", async () => {
   const { target } = await open((_, response) => response.end("<ListBucketResult><a></ListBucketResult>"));
   await expect(target.list("data")).rejects.toThrow(/: its response is not valid S3$/);
 });
 
-it("repeats a download that breaks off", async () => {
+it("an S3 download that breaks off is retried", async () => {
   const { requests, target } = await open((_, response) => {
     response.setHeader("content-length", CONTENT.length);
     if (requests.length > 1) response.end(CONTENT);
@@ -96,7 +96,7 @@ it("repeats a download that breaks off", async () => {
   expect(await target.read("file")).toEqual(CONTENT);
 });
 
-it("says for how long a server has been silent", async () => {
+it("an S3 timeout error says how long the server was silent", async () => {
   const address = parseS3Address(`${(await open(() => {})).origin}/pis`);
   const credentials = { accessKeyId: "id", secretAccessKey: "key" };
   const s3 = sdkClient({ address, agent: new Agent(), credentials, idleMs: 50, region: "auto" });
@@ -104,12 +104,12 @@ it("says for how long a server has been silent", async () => {
   expect(connectionError(error, address, 50).message).toMatch(/: it did not respond for 0.05 seconds$/);
 });
 
-it("cancels a request when it is closed", async () => {
+it("closing an S3 target cancels its running request", async () => {
   const { target } = await open(() => target.close());
   await expect(target.read("file")).rejects.toThrow("the connection was closed");
 });
 
-it("deletes the versions on every page of their list, and the marker last", async () => {
+it("removing a file from a versioned bucket deletes all its versions before its delete marker", async () => {
   const entry = (kind: string, key: string, id: string) =>
     `<${kind}><Key>${key}</Key><VersionId>${id}</VersionId></${kind}>`;
   const more = "<IsTruncated>true</IsTruncated><NextKeyMarker>file</NextKeyMarker>";
@@ -125,7 +125,7 @@ it("deletes the versions on every page of their list, and the marker last", asyn
   expect(kept).toEqual([]);
 });
 
-it("names the missing right if it may not list versions", async () => {
+it("an S3 target reports a missing permission to list file versions", async () => {
   const { kept, target } = await open(({ method }, response) =>
     method === "DELETE"
       ? response.setHeader("x-amz-delete-marker", "true").end()

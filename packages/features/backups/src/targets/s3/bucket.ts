@@ -136,7 +136,7 @@ export function incompleteList(): MeshError {
   return new MeshError("UNAVAILABLE", "The S3 server sent an incomplete list of files");
 }
 
-function isTransient(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (!(error instanceof S3Refusal)) return TRANSIENT_ERRORS.has(errorCode(error) ?? "");
   return TRANSIENT_STATUSES.has(error.answer.status) || s3ErrorCode(error.answer) === "InternalError";
 }

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -25,6 +25,34 @@ const mounting = (...volumes: string[]) => ({
 const LARGE = "x".repeat(MAX_APP_FILE_BYTES + 1);
 
 describe("collectFiles", () => {
+  it("names the links in a mounted folder that leave the app's folder, and sends only the others", async () => {
+    const folder = folderWith({ ...mounting("./enabled:/e"), "enabled/a": "", "available/b": "" });
+    symlinkSync("../available/b", join(folder, "enabled/b"));
+    symlinkSync(join(folderWith({ key: "secret" }), "key"), join(folder, "enabled/c"));
+    symlinkSync("missing", join(folder, "enabled/d"));
+    const { files, remarks } = await collect(folder);
+    expect(files.map(({ path }) => path)).toEqual(["compose.yaml", "enabled/a", "enabled/b"]);
+    expect(remarks).toEqual([expect.stringMatching(/^Links .*: \.\/enabled\/c, \.\/enabled\/d$/)]);
+  });
+
+  it("sends a mounted folder that is itself a link to another place", async () => {
+    const [folder, other] = [folderWith(mounting("./conf:/c")), folderWith({ a: "" })];
+    symlinkSync("a", join(other, "b"));
+    symlinkSync(other, join(folder, "conf"));
+    expect((await collect(folder)).files.map(({ path }) => path)).toEqual([
+      "compose.yaml",
+      "conf/a",
+      "conf/b",
+    ]);
+  });
+
+  it("names a mounted folder whose permissions it cannot send", async () => {
+    const folder = folderWith({ ...mounting("./conf:/c"), "conf/keys/a": "" });
+    chmodSync(folder, 0o755);
+    chmodSync(join(folder, "conf/keys"), 0o700);
+    expect((await collect(folder)).remarks).toEqual([expect.stringMatching(/0755 for: \.\/conf\/keys$/)]);
+  });
+
   it("takes .env and the files that are mentioned, and no others", async () => {
     const compose = `
 x-common: &common { env_file: [a.env, { path: b.env }, missing.env] }

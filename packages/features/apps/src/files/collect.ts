@@ -13,12 +13,17 @@ import { findReferences, isParsedByCompose } from "./references.ts";
 
 export type SourceEntry =
   | ({ readonly kind: "file"; readonly bytes: number } & Pick<AppFile, "isExecutable" | "mode">)
-  | { readonly kind: "folder"; readonly names: readonly string[] };
+  | { readonly kind: "folder"; readonly names: readonly string[]; readonly hasOwnMode?: boolean }
+  | { readonly kind: "foreign link" };
 
 /** The folder of a Compose file on the user's computer. Paths are relative to it, and it is the empty string. */
 export interface FileSource {
-  /** @returns undefined if there is neither a regular file nor a folder. @throws MeshError if it cannot be read */
-  inspect(path: string): Promise<SourceEntry | undefined>;
+  /**
+   * @param mount the mounted folder that contains the path. Links in it are foreign unless they lead into it or the app's folder
+   * @returns undefined if there is neither a regular file nor a folder
+   * @throws MeshError if it cannot be read
+   */
+  inspect(path: string, mount?: string): Promise<SourceEntry | undefined>;
   /** @throws MeshError if it cannot be read */
   read(path: string): Promise<Uint8Array>;
 }
@@ -38,6 +43,17 @@ const OVERRIDE_NAMES = ["compose", "docker-compose"].flatMap((stem) => [
   `${stem}.override.yaml`,
 ]);
 const TOTAL_LIMIT = `an app's files are limited to ${MAX_APP_FILES} files and ${MAX_APP_BYTES / 1_024} KiB`;
+/** What a mounted folder loses on its way to the node. */
+const LOSSES = {
+  empty: "Empty folders are not sent. Put a file into",
+  link: "Links that are broken or lead out of the app's folder are not sent. Put the file itself at",
+  mode: "Folders' permissions are not sent. On the node, they are 0755 for",
+};
+
+interface Loss {
+  readonly loss: keyof typeof LOSSES;
+  readonly path: string;
+}
 
 /** The files that Compose would use in a folder with these names: the main file and its override. Empty if there is none. */
 export function defaultComposeFiles(names: readonly string[]): string[] {
@@ -78,7 +94,7 @@ export async function collectFiles(
       seen.add(path);
       const entry = await source.inspect(path);
       if (entry?.kind === "file") await selection.addFile(path, entry, isParsedByCompose(path, unseen));
-      else if (entry === undefined || decisive.length > 0) continue;
+      else if (entry?.kind !== "folder" || decisive.length > 0) continue;
       else if (entry.names.length > 0) folders.push(path);
       // Only files are sent, and the node takes such a path for a missing file.
       else if (use !== "mount" || looksLikeFile(path)) selection.files.push(appFile(`${path}/.keep`, ""));
@@ -100,8 +116,12 @@ export async function collectFiles(
       `The contents of ./${folder} are not sent to the node, so a new app starts without them: ${problem.replace(/\.$/, "")}.`,
     );
   }
-  const empty = selection.emptyFolders.filter((path) => !seen.has(path)).map((path) => `./${path}`);
-  if (empty.length > 0) remarks.push(`Empty folders are not sent. Put a file into: ${empty.join(", ")}`);
+  for (const [loss, text] of Object.entries(LOSSES)) {
+    const lost = selection.losses.filter(
+      (each) => each.loss === loss && !(loss === "empty" && seen.has(each.path)),
+    );
+    if (lost.length > 0) remarks.push(`${text}: ${lost.map(({ path }) => `./${path}`).join(", ")}`);
+  }
   return {
     files: selection.files.toSorted((one, other) => (one.path < other.path ? -1 : 1)),
     remarks,
@@ -112,7 +132,7 @@ export async function collectFiles(
 /** The files to send, kept within the limits. */
 class Selection {
   readonly files: AppFile[] = [];
-  readonly emptyFolders: string[] = [];
+  readonly losses: Loss[] = [];
   readonly #source: FileSource;
   #bytes = 0;
 
@@ -139,16 +159,19 @@ class Selection {
     const before = { count: this.files.length, bytes: this.#bytes };
     try {
       const paths = [folder];
-      const empty: string[] = [];
+      const losses: Loss[] = [];
       for (const path of paths) {
         // This also ends a loop of links.
         if (paths.length > 16 * MAX_APP_FILES) throw new MeshError("INVALID_ARGUMENT", TOTAL_LIMIT);
-        const entry = await this.#source.inspect(path);
+        const entry = await this.#source.inspect(path, path === folder ? undefined : folder);
         if (entry?.kind === "file") await this.addFile(path, entry);
-        else if (entry?.names.length === 0) empty.push(path);
-        else for (const name of entry?.names ?? []) if (name !== ".git") paths.push(resolvePath(path, name));
+        if (entry?.kind === "foreign link") losses.push({ loss: "link", path });
+        if (entry?.kind !== "folder") continue;
+        if (entry.names.length === 0) losses.push({ loss: "empty", path });
+        else if (entry.hasOwnMode) losses.push({ loss: "mode", path });
+        for (const name of entry.names) if (name !== ".git") paths.push(resolvePath(path, name));
       }
-      this.emptyFolders.push(...empty);
+      this.losses.push(...losses);
       return undefined;
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;

@@ -1,18 +1,25 @@
 // Not in this folder's index, which browsers load.
-import { readdir, readFile, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { lstat, readdir, readFile, realpath, stat } from "node:fs/promises";
+import { join, resolve, sep } from "node:path";
 import { MeshError } from "@pi-controller/schema";
 import type { AppFile } from "../contract/index.ts";
 import type { FileSource } from "./collect.ts";
 
-/** A folder on this computer. Links are followed, as Compose and Docker follow them. */
+/** A folder on this computer. A link that the Compose file names is followed, as Compose and Docker follow it. */
 export function diskSource(folder: string): FileSource {
   return {
-    async inspect(path) {
+    async inspect(path, mount) {
       try {
-        const status = await stat(join(folder, path));
-        if (status.isDirectory())
-          return { kind: "folder", names: (await readdir(join(folder, path))).sort() };
+        const file = join(folder, path);
+        if (mount !== undefined && (await isLinkOutOf([folder, join(folder, mount)], file)))
+          return { kind: "foreign link" };
+        const status = await stat(file);
+        if (status.isDirectory()) {
+          // The app's own folder shows what a umask or a Windows drive gives every folder.
+          const usualModes = [0o755, 0o775, (await stat(resolve(folder))).mode & 0o777];
+          const names = (await readdir(file)).sort();
+          return { kind: "folder", names, hasOwnMode: !usualModes.includes(status.mode & 0o777) };
+        }
         if (!status.isFile()) return undefined;
         return { kind: "file", bytes: status.size, ...permissionsOf(status.mode) };
       } catch (error) {
@@ -21,6 +28,14 @@ export function diskSource(folder: string): FileSource {
     },
     read: (path) => readFile(join(folder, path)).catch((error: unknown) => unreadable(path, error)),
   };
+}
+
+/** A container resolves such a link among its own files. It may also have made the link, to get at the user's files. */
+async function isLinkOutOf(folders: readonly string[], path: string): Promise<boolean> {
+  if (!(await lstat(path)).isSymbolicLink()) return false;
+  const target = await realpath(path).catch(() => "");
+  const realFolders = await Promise.all(folders.map((folder) => realpath(folder)));
+  return !realFolders.some((folder) => `${target}${sep}`.startsWith(`${folder}${sep}`));
 }
 
 function permissionsOf(bits: number): Pick<AppFile, "isExecutable" | "mode"> {

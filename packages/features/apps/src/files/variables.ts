@@ -12,8 +12,9 @@ export interface EnvEntry {
 
 export type Variables = ReadonlyMap<string, string>;
 
+/** Compose also skips no-break spaces, which come with text from web pages. */
 const ENTRY =
-  /^[ \t]*(?:export[ \t]+)?([\w.[\]-]+)[ \t]*[=:][ \t]*(?:"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'|(.*))/gm;
+  /^[^\S\r\n]*(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[^\S\r\n]*[=:][^\S\r\n]*(?:"((?:\\[^]|[^"\\])*)"|'((?:\\[^]|[^'\\])*)'|(.*))/gmu;
 /** A default may contain one more level of variables. */
 const VARIABLE = /\$(?:\$|([a-z_]\w*)|\{([a-z_]\w*)(?:(:?[-+?])((?:\$\{[^{}]*\}|[^{}])*))?\})/gi;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$" };
@@ -46,7 +47,7 @@ export function interpolate(template: string, variables: Variables): { text: str
 /**
  * Reads a `.env` file, and skips the lines that it does not understand.
  *
- * @param outer variables that the values may use besides the file's own
+ * @param outer variables that the values may use, and that win over the file's own
  */
 export function readEnvFile(text: string, outer: Variables = new Map()): EnvEntry[] {
   const variables = new Map(outer);
@@ -57,7 +58,7 @@ export function readEnvFile(text: string, outer: Variables = new Map()): EnvEntr
       single === undefined
         ? interpolate(template ?? raw, variables)
         : { text: single.replaceAll("\\'", "'"), unset: [] };
-    variables.set(name, value);
+    if (!outer.has(name)) variables.set(name, value);
     return { name, raw, value, unset };
   });
 }

@@ -16,14 +16,15 @@ const kindsOf = (table: Readonly<Record<string, string>>): Kinds =>
 const TOP_LEVEL = kindsOf({
   scalar: "name version",
   list: "include",
-  map: "services volumes networks secrets configs models",
+  map: "services volumes networks secrets configs models jobs",
 });
 /** As of Compose 5.5. */
 const SERVICE = kindsOf({
   scalar: `image restart container_name hostname domainname user working_dir network_mode platform privileged init read_only tty
     stdin_open attach scale runtime isolation mac_address ipc pid uts cgroup cgroup_parent userns_mode use_api_socket pull_policy
     pull_refresh_after stop_grace_period stop_signal cpus cpuset cpu_count cpu_percent cpu_shares cpu_quota cpu_period cpu_rt_period
-    cpu_rt_runtime mem_limit mem_reservation mem_swappiness memswap_limit shm_size pids_limit oom_kill_disable oom_score_adj`,
+    cpu_rt_runtime mem_limit mem_reservation mem_swappiness memswap_limit shm_size pids_limit oom_kill_disable oom_score_adj
+    umask`,
   list: `ports volumes devices secrets configs profiles expose cap_add cap_drop security_opt group_add links external_links
     volumes_from dns_opt device_cgroup_rules pre_start post_start pre_stop`,
   map: "healthcheck logging deploy develop ulimits storage_opt blkio_config credential_spec provider",

@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   realpathSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
@@ -139,6 +140,43 @@ describe.skipIf(skipWithout(capabilities.newestPrograms))("an app's files", { ti
     },
   );
 
+  it("stay private even if Compose reads them", async () => {
+    const folder = folderWith({ ...mounting("./.env:/a"), ".env": "A=1" });
+    chmodSync(join(folder, ".env"), 0o600);
+    const arrived = await install(folder, realpathSync(temporaryFolder()));
+    expect(describeFile(join(arrived, ".env"))).toBe("600 A=1");
+  });
+
+  it("replace a pipe that a container has left in their place", async () => {
+    const [folder, root] = [
+      folderWith({ ...mounting("./conf:/a"), "conf/a": "x" }),
+      realpathSync(temporaryFolder()),
+    ];
+    const installed = join(await install(folder, root), "conf/a");
+    rmSync(installed);
+    execFileSync("mkfifo", [installed]);
+    await install(folder, root, 2);
+    expect(describeFile(installed)).toBe("644 x");
+  });
+
+  it.each<[string, Record<string, string>]>([
+    ["no-break spaces in .env", { ...mounting("$DIR:/a"), ".env": "\u00a0DIR=\u00a0./b/c" }],
+    [
+      "a variable that both a project and the one that includes it set",
+      {
+        "compose.yaml": "include: [{ path: web.yaml, env_file: web.env }]",
+        ".env": "DATA=./b",
+        "web.yaml": webWith("volumes: ['$CONF:/a']"),
+        "web.env": "DATA=./a\nCONF=$DATA/c",
+      },
+    ],
+  ])("are those that Compose mounts despite %s", async (_case, files) => {
+    const folder = folderWith({ ...files, "a/c/file": "a", "b/c/file": "b" });
+    expect(mountedFrom(await install(folder, realpathSync(temporaryFolder())))).toEqual({
+      "b/c/file": "644 b",
+    });
+  });
+
   it("get a new mode without losing what the app has written", async () => {
     const [folder, root] = [
       folderWith({ ...mounting("./acme.json:/a"), "acme.json": "" }),
@@ -149,15 +187,6 @@ describe.skipIf(skipWithout(capabilities.newestPrograms))("an app's files", { ti
     chmodSync(join(folder, "acme.json"), 0o600);
     await install(folder, root, 2);
     expect(describeFile(installed)).toBe("600 certificates");
-  });
-
-  it("stay readable for Compose's sandbox, and the plan says so if they are mounted", async () => {
-    const folder = folderWith({ ...mounting("./.env:/a"), ".env": "A=1" });
-    chmodSync(join(folder, ".env"), 0o600);
-    expect(describeFile(join(await install(folder, realpathSync(temporaryFolder())), ".env"))).toBe(
-      "644 A=1",
-    );
-    expect((await planOf(folder)).remarks).toContain("Every user in web can read .env");
   });
 
   it.each([

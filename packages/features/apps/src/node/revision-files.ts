@@ -1,7 +1,6 @@
 // Gives a revision's files to the root helper.
 import type { Bundle } from "../bundle.ts";
 import type { AppFile } from "../contract/index.ts";
-import { findReferences, isParsedByCompose } from "../files/index.ts";
 import { type Resolution, readComposeOutput } from "../plan/index.ts";
 import type { AppsClient } from "../root/index.ts";
 
@@ -14,15 +13,9 @@ export interface RevisionFiles extends Pick<Bundle, "composeFiles" | "files" | "
 }
 
 /** A boot forgets staged files, so call it before each use. */
-export async function stage(
-  root: AppsClient,
-  { app, composeFiles, digest, files }: RevisionFiles,
-): Promise<void> {
-  const references = findReferences(composeFiles, files);
+export async function stage(root: AppsClient, { app, digest, files }: RevisionFiles): Promise<void> {
   let batch: AppFile[] = [];
-  for (const { mode, ...plain } of files) {
-    // In its sandbox, Compose is not root. The parent folder keeps the node's users out.
-    const file = mode === undefined || isParsedByCompose(plain.path, references) ? plain : { ...plain, mode };
+  for (const file of files) {
     if ([...batch, file].reduce((sum, { content }) => sum + content.length, 0) > BATCH_LENGTH) {
       await root.stageAppFiles({ app, digest, files: batch });
       batch = [];

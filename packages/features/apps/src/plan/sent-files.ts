@@ -1,6 +1,6 @@
 // Compares what Compose mounts from the app's folder with the prediction by which the files were chosen.
 import type { AppFile } from "../contract/index.ts";
-import { isParsedByCompose, isWithin, modeOf, type Reference } from "../files/index.ts";
+import { isWithin, modeOf, type Reference } from "../files/index.ts";
 import { type ComposeApp, type Finding, listed, type NodeFacts, refusal, remark } from "./facts.ts";
 import { mountsOf } from "./mounts.ts";
 
@@ -42,17 +42,9 @@ export function* checkSentFiles(
       )
         yield remark(`${source} starts as an empty folder, because no files were sent for it.`);
       const hidden = sent.filter((file) => (modeOf(file) & 0o004) === 0).map((file) => file.path);
-      const { true: parsed, false: kept } = Object.groupBy(
-        hidden,
-        (each) => `${isParsedByCompose(each, references)}` as const,
-      );
-      if (kept)
+      if (hidden.length > 0)
         yield remark(
-          `Only root and the container's main user can read ${listed(kept)}, as the permissions say.`,
-        );
-      if (parsed)
-        yield remark(
-          `Every user in ${service.name} can read ${listed(parsed)}: files that Compose reads cannot stay private.`,
+          `Only root and the container's main user can read ${listed(hidden)}, as the permissions say.`,
         );
     }
   }

@@ -108,15 +108,15 @@ export async function install(
     await takeDown(access, app);
   }
   await createAppFolder(access, app);
-  if ((await readMode(access, app)) === undefined) await writeMode(access, app, { copy, mode: "held" });
+  const mode = await readMode(access, app);
+  if (mode === undefined) await writeMode(access, app, { copy, mode: "held" });
   await storeRevision(access, app, digest);
-  await updateProject(
-    access,
-    app,
-    digest,
-    (last ?? (await readJson<Installation>(access, places.lastInstallation)))?.digest,
-  );
-  await giveMountsToOwners(access, places.project, newMounts);
+  // Root must not write where running containers can. A change that leaves them running has no new files for them.
+  if (mode?.mode !== "active") {
+    const earlier = last ?? (await readJson<Installation>(access, places.lastInstallation));
+    await updateProject(access, app, digest, earlier?.digest);
+    await giveMountsToOwners(access, places.project, newMounts);
+  }
   await runChecked(access, "ln", [
     "--symbolic",
     "--force",

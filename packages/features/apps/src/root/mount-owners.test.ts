@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { localAccess, type RootAccess } from "@pi-controller/hosts";
 import { assert, describe, expect, it } from "vitest";
@@ -29,9 +29,9 @@ async function ownerGiven(
   const access: RootAccess = {
     ...local,
     async run(program, args, options) {
-      const isChown = [program, ...args].includes("chown");
+      const isChown = program === "chown";
       if (program !== "docker" && !isChown) return local.run(program, args, options);
-      if (isChown) owner = args.at(program === "chown" ? -2 : -1);
+      if (isChown) owner = args.at(-2);
       const stdout =
         args[0] === "cp" ? execFileSync("tar", ["-cf-", "-C", image, "passwd"]).toString() : "id";
       return { exitCode: 0, stdout, stderr: "" };
@@ -84,6 +84,18 @@ describe("a relative mount", () => {
   it("belongs to the service's user even if it is read-only, but only if it is a private file", async () => {
     expect(await ownerGiven({ user: "1000", isReadOnly: true, mode: 0o600 })).toBe("1000");
     expect(await ownerGiven({ user: "1000", isReadOnly: true, mode: 0o644 })).toBeUndefined();
+  });
+
+  it.each([
+    ["goes to a service's new user", false, "1001"],
+    ["keeps its owner in an adopted folder", true, undefined],
+  ])("that is a private file %s", async (_claim, isAdopted, owner) => {
+    const project = `${temporaryFolder()}/project`;
+    if (isAdopted) symlinkSync(temporaryFolder(), project);
+    else mkdirSync(project);
+    writeFileSync(`${project}/data`, "", { mode: 0o600 });
+    if (userInfo().uid === 0) chownSync(`${project}/data`, 1000, 1000);
+    expect(await ownerGiven({ user: "1001", mode: 0o600 }, project)).toBe(owner);
   });
 
   it("is readable for all if it is a private file that services share under different users", async () => {

@@ -4,7 +4,6 @@ import { type RootAccess, runChecked } from "@pi-controller/hosts";
 import { isWithin } from "../files/paths.ts";
 import type { ComposeApp } from "../plan/facts.ts";
 import { mountsOf } from "../plan/mounts.ts";
-import { changeFile } from "./change-file.ts";
 import { docker, dockerOn } from "./docker.ts";
 import type { OverrideInput } from "./override.ts";
 import { isAdopted } from "./project-files.ts";
@@ -31,11 +30,12 @@ export async function findNewMounts(
   const findPrivate = async (path: string, ...tests: string[]): Promise<string[]> =>
     (await access.run("find", [path, "-type", "f", "!", "-perm", "-o=r", ...tests])).stdout.match(/.+/g) ??
     [];
+  const isUsersFolder = await isAdopted(access, app.folder);
   const privateFiles: string[] = [];
   for (const file of await findPrivate(filesFolder)) {
     const path = app.folder + file.slice(filesFolder.length);
-    // One that is already private keeps the owner that the app or an adopted folder has given it.
-    if ((await findPrivate(path, "!", "-user", "root")).length === 0) privateFiles.push(path);
+    const keepsOwner = isUsersFolder && (await findPrivate(path, "!", "-user", "root")).length > 0;
+    if (!keepsOwner) privateFiles.push(path);
   }
   const mounts: OwnedMount[] = [];
   for (const service of app.config.services) {
@@ -57,7 +57,7 @@ export async function findNewMounts(
   return mounts.toSorted((one, other) => one.path.length - other.path.length);
 }
 
-/** Call it once the revision's files are in the project's folder. A mount that is still missing becomes a folder. */
+/** Call it once the revision's files are in the project's folder, while the app is stopped. A mount that is still missing becomes a folder. */
 export async function giveMountsToOwners(
   access: RootAccess,
   project: string,
@@ -74,10 +74,9 @@ export async function giveMountsToOwners(
     if (owner === undefined) continue;
     // A file has only one owner, so services that share it under different users need it readable.
     const isShared = mounts.some((other) => other.path === path && userOf(other.owner) !== userOf(owner));
-    if (!isPrivateFile) await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
-    else if (isShared && !(await isAdopted(access, project)))
-      await changeFile(access, realPath, ["chmod", "go+r"]);
-    else await changeFile(access, realPath, ["chown", owner]);
+    if (isPrivateFile && isShared && !(await isAdopted(access, project)))
+      await runChecked(access, "chmod", ["go+r", path]);
+    else await runChecked(access, "chown", ["--recursive", "--no-dereference", owner, path]);
   }
 }
 

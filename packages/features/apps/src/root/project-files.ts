@@ -2,7 +2,6 @@
 import { dirname } from "node:path";
 import { listFolder, type RootAccess, runChecked, unfinished } from "@pi-controller/hosts";
 import { MeshError } from "@pi-controller/schema";
-import { changeFile } from "./change-file.ts";
 import { placesOf, revisionFolder, stagingFolder } from "./places.ts";
 
 /** Moves a staged revision to the disk, atomically. */
@@ -20,7 +19,7 @@ export async function storeRevision(access: RootAccess, app: string, digest: str
 
 /**
  * Writes the files that are missing, or that the user has changed since the last revision. Others stay, because apps edit
- * their own configuration. Nothing is deleted.
+ * their own configuration. Nothing is deleted. The app must be stopped, or a container could plant a link after the check for one.
  *
  * @param lastDigest undefined if no revision was installed before; then no file is overwritten
  * @throws MeshError FAILED_PRECONDITION if a link or a folder with content is in the way
@@ -54,7 +53,7 @@ export async function updateProject(
     }
     const keepsMode = exists && (await isAdopted(access, project));
     if (isSame) {
-      if (!keepsMode) await changeFile(access, target, ["chmod", `--reference=${source}`]);
+      if (!keepsMode) await runChecked(access, "chmod", [`--reference=${source}`, target]);
       continue;
     }
     // Docker creates a folder where a mounted file is missing.
@@ -66,8 +65,9 @@ export async function updateProject(
     }
     await runChecked(access, "mkdir", ["--parents", dirname(target)]);
     const mode = keepsMode ? [] : ["--preserve=mode"];
-    // In place, so that the file keeps the owner that the app has given it.
-    await runChecked(access, "cp", [...mode, "--no-target-directory", source, target]);
+    // A file is written in place, to keep the owner that the app has given it. A device or pipe from a container is replaced.
+    const replacing = exists ? [] : ["--remove-destination"];
+    await runChecked(access, "cp", [...mode, ...replacing, "--no-target-directory", source, target]);
     await runChecked(access, "sync", [target]);
   }
 }

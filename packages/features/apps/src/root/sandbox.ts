@@ -5,7 +5,7 @@ import type { Revision } from "./inputs.ts";
 import { requireAllowed } from "./permission.ts";
 import { LIVE_FOLDER, placesOf } from "./places.ts";
 import type { ResolvedApp } from "./results.ts";
-import { findFiles } from "./staging.ts";
+import { findFiles, readableCopy } from "./staging.ts";
 
 /** Holds only mount points. */
 const EMPTY_ROOT = `${LIVE_FOLDER}/sandbox`;
@@ -17,13 +17,14 @@ const MAX_MESSAGES_LENGTH = 16_000;
 /** @throws MeshError NOT_FOUND if the files are not staged, PERMISSION_DENIED unless the node allows apps */
 export async function resolveApp(access: RootAccess, revision: Revision): Promise<ResolvedApp> {
   await requireAllowed(access);
-  const files = await findFiles(access, revision);
+  // Compose is not root in its sandbox, and `.env` may be private.
+  await using files = await readableCopy(access, await findFiles(access, revision));
   const { project } = placesOf(revision.app);
   await runChecked(access, "mkdir", ["--parents", EMPTY_ROOT]);
   const properties = [
     ...["DynamicUser=yes", "PrivateNetwork=yes", "PrivateDevices=yes", "ProtectProc=invisible"],
     ...[`RootDirectory=${EMPTY_ROOT}`, `WorkingDirectory=${project}`],
-    `BindReadOnlyPaths=/usr /bin /lib -/lib64 ${files}:${project}`,
+    `BindReadOnlyPaths=/usr /bin /lib -/lib64 ${files.folder}:${project}`,
     ...["MemoryMax=256M", `RuntimeMaxSec=${TIME_LIMIT_SECONDS}`],
   ];
   // Docker gives up its search for Compose at a folder that it may not enter, such as /root/.docker.

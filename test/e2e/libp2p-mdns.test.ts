@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { discoveryTag } from "@pi-controller/mesh";
+import { networkKeyOf } from "@pi-controller/trust";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
@@ -63,6 +64,6 @@ async function startBoth(): Promise<void> {
 
 /** Reads a copy of the member's data, which fails if it is taken during a write. */
 async function serviceOfMember(): Promise<string> {
-  const { meshSecret } = await readCard(cleanup, copyCard(cleanup, member));
-  return `_pic-${discoveryTag(meshSecret)}._tcp.local`;
+  const { trust } = await readCard(cleanup, copyCard(cleanup, member));
+  return `_pic-${discoveryTag(networkKeyOf(trust))}._tcp.local`;
 }

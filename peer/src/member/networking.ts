@@ -2,6 +2,7 @@ import type { PeerProtocol } from "@pi-controller/http";
 import type { IdentityCheck } from "@pi-controller/identity";
 import {
   AddressBook,
+  discoveryTag,
   type Gossip,
   type Introduction,
   type Mdns,
@@ -13,6 +14,7 @@ import {
 } from "@pi-controller/mesh";
 import { libp2pNetwork } from "@pi-controller/mesh/libp2p";
 import type { Service } from "@pi-controller/runtime";
+import { networkKeyOf } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
 import type { Component, Platform } from "../context.ts";
 import { multiaddrOf } from "../network/addresses.ts";
@@ -25,7 +27,7 @@ export interface NetworkingComponents {
   readonly openNetwork: Platform["openNetwork"] | undefined;
   /** Limit on inbound connections. */
   readonly maxConnections: number;
-  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "secrets" | "self" | "signer">;
+  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "secrets" | "self" | "signer" | "trust">;
   /** Called only after the member is assembled. */
   readonly identity: () => Pick<IdentityCheck, "introduction" | "meet">;
   /** Called only after the member is assembled. */
@@ -52,7 +54,8 @@ export interface Networking {
 /** Creates a member's libp2p network and mDNS discovery. Opens no sockets. */
 export function createNetworking(config: Config, components: NetworkingComponents): Networking {
   const { apiUrls, component, identity, members, openNetwork = libp2pNetwork } = components;
-  const { gater, privateKey, runId, secrets, self, signer } = components.node;
+  const { gater, privateKey, runId, secrets, self, signer, trust } = components.node;
+  const networkKey = networkKeyOf(trust);
   const addressBook = new AddressBook();
   const introduction: Introduction = {
     introduce: (peer, ask) => identity().introduction.introduce(peer, ask),
@@ -92,7 +95,7 @@ export function createNetworking(config: Config, components: NetworkingComponent
       { ...component("discovery"), mdns: multicast },
       {
         self,
-        tags: () => secrets.tags(),
+        tags: () => [discoveryTag(networkKey)],
         duplicates: { run: runId, urls: apiUrls, onFound: (urls) => identity().meet(urls) },
       },
     );

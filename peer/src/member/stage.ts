@@ -142,7 +142,7 @@ export class MemberStage implements Stage {
 
   async start(signal: AbortSignal): Promise<void> {
     const { log, memory, version } = this.#context;
-    const { bootEpoch, secrets, self } = this.#node;
+    const { bootEpoch, self } = this.#node;
     const { discovery, network } = this.#networking;
     const logger = log.component("peer");
     const dataDirectory = this.#config.dataDir;
@@ -152,11 +152,8 @@ export class MemberStage implements Stage {
     await startAll(this.#services, signal);
     this.#phase = "serving";
     this.#started.resolve();
-    if (discovery !== undefined) {
-      secrets.observe(() => discovery.retag());
-      // With port 0, the first announcement could not include the API's URLs.
-      if (this.#config.port === 0) discovery.retag();
-    }
+    // With port 0, the first announcement could not include the API's URLs.
+    if (this.#config.port === 0) discovery?.retag();
     logger.info({ url: this.url(), addresses: network.status().addresses }, `Serving ${this.url()}`);
   }
 

@@ -84,6 +84,7 @@ export { exchangeWithMajority } from "./statements/majority-exchange.ts";
 export { memberGater } from "./statements/member-gater.ts";
 export { coversRules, type Merged, type PartEdit, ruleIntersection } from "./statements/merge.ts";
 export { MeshSecrets } from "./statements/mesh-secrets.ts";
+export { networkKeyOf } from "./statements/network-key.ts";
 export { OlderSecrets } from "./statements/older-secrets.ts";
 export { editOf, hasSeen } from "./statements/precedence.ts";
 export { redater } from "./statements/redater.ts";

@@ -109,6 +109,8 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
 
 function isGenesis(signed: Signed<"genesis">, meshId: string): boolean {
   const { authority } = signed.statement;
+  // The network key is derived from the signature, so there must be no other one beside it.
+  if (signed.envelope.signatures.length !== 1) return false;
   return meshIdOf(signed.envelope) === meshId && signed.isSignedByKey({ kind: "authority" }, authority);
 }
 

@@ -81,8 +81,7 @@ export function updateIntake(committer: Committer, set: DocumentSet, self: NodeI
     // The placeholder keeps two generations of a new document out of one batch.
     if (!batch.claim([log, old?.replica.log ?? nodeLog(node, "none")])) return "later";
     batch.change(generationChanges(next, update, old), () => {
-      // A copy, because the update is a view of a message that may hold hundreds of documents.
-      next.replica.loadResting([new Uint8Array(update)]);
+      next.replica.load([update]);
       set.setNode(node, next);
     });
     return { verdict: "applied" };

@@ -111,12 +111,14 @@ async function readAll(store: Store): Promise<LoadedDocuments | undefined> {
     if (log === STORAGE_LOG) {
       state = readState(entries);
     } else if (log === MESH_LOG) {
-      loadChecked(mesh, () => mesh.load(entries));
+      loadChecked(mesh, entries);
     } else {
       const name = parseNodeLog(log);
       if (name === undefined) throw new MeshError("DATA_LOSS", `The store contains an unknown log: ${log}`);
       const held = nodeReplica(name.id, name.guid);
-      loadChecked(held.replica, () => held.replica.loadResting(entries));
+      loadChecked(held.replica, entries);
+      // At once, so that a large mesh never has all its Y.Docs in memory.
+      held.replica.document.rest();
       nodes.push({ node: name.id, held });
     }
   }
@@ -135,9 +137,9 @@ function readState(entries: readonly Uint8Array[]): StorageState {
   }
 }
 
-function loadChecked(replica: Replica, load: () => void): void {
+function loadChecked(replica: Replica, entries: readonly Uint8Array[]): void {
   try {
-    load();
+    replica.load(entries);
   } catch (error) {
     throw new MeshError("DATA_LOSS", `The document ${replica.log} cannot be read`, { cause: error });
   }

@@ -35,13 +35,9 @@ export class Replica {
   /** Applies the entries read from the log. */
   load(entries: readonly Uint8Array[]): void {
     this.document.apply(...entries);
-    this.#noteLog(entries);
-  }
-
-  /** Like `load`, but faster for a document that will probably only be read. */
-  loadResting(entries: readonly Uint8Array[]): void {
-    this.document.loadResting(entries);
-    this.#noteLog(entries);
+    const [first, ...rest] = entries;
+    this.noteSnapshot(first?.length ?? 0);
+    for (const entry of rest) this.#noteAppend(entry.length);
   }
 
   /** Applies updates that have been appended to the log. */
@@ -54,11 +50,6 @@ export class Replica {
     this.#snapshotBytes = bytes;
     this.#appendedBytes = 0;
     this.#appended = 0;
-  }
-
-  #noteLog([first, ...rest]: readonly Uint8Array[]): void {
-    this.noteSnapshot(first?.length ?? 0);
-    for (const entry of rest) this.#noteAppend(entry.length);
   }
 
   #noteAppend(bytes: number): void {

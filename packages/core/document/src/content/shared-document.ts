@@ -1,6 +1,13 @@
 import { hash } from "node:crypto";
 import * as Y from "yjs";
-import { type Cell, type Cells, indexLog } from "./index-log.ts";
+
+/** A record's content, whose identity is stable until the record changes. */
+interface Cell {
+  getContent(): readonly unknown[];
+}
+
+/** Records by collection and id. */
+type Cells = ReadonlyMap<string, ReadonlyMap<string, Cell>>;
 
 /** A struct's position in the history: its author, and how many structs that author wrote before it. */
 export interface StructId {
@@ -25,12 +32,10 @@ export type Touched = ReadonlyMap<string, ReadonlySet<string>>;
 const DIGEST_BYTES = 8;
 /** A document hibernates after this many calls of `restWhenIdle` without being used. */
 const IDLE_CALLS = 16;
-/** A log stays in memory as it was stored unless it exceeds twice the size of its records by more than this. */
-const SPARE_LOG_BYTES = 8 * 1024;
 
-/** A hibernating document: its records, and the updates from which the Y.Doc is rebuilt on demand. */
+/** A hibernating document: its records, and the update from which the Y.Doc is rebuilt on demand. */
 interface Resting {
-  readonly updates: readonly Uint8Array[];
+  readonly update: Uint8Array;
   readonly cells: Cells;
 }
 
@@ -59,27 +64,11 @@ export class SharedDocument {
     const doc = this.#opened();
     this.#touched = new Map();
     this.#digest = undefined;
-    applyAll(doc, updates);
+    doc.transact(() => {
+      for (const update of updates) Y.applyUpdate(doc, update);
+    });
     for (const collection of this.#touched.keys()) this.#checksums?.delete(collection);
     return this.#touched;
-  }
-
-  /**
-   * Like `apply` for an empty document, but leaves it hibernating unless it is incomplete.
-   *
-   * @param updates may be kept, so they must not change afterwards
-   */
-  loadResting(updates: readonly Uint8Array[]): void {
-    const index = indexLog(updates);
-    const logBytes = updates.reduce((sum, { length }) => sum + length, 0);
-    if (index === undefined || logBytes > 2 * index.recordBytes + SPARE_LOG_BYTES) {
-      this.apply(...updates);
-      this.rest();
-      return;
-    }
-    this.#doc = undefined;
-    this.#resting = { updates, cells: index.cells };
-    this.#digest = digestOf(index.snapshot);
   }
 
   /** Call periodically. Hibernates the document if it has been idle for a while. */
@@ -91,7 +80,7 @@ export class SharedDocument {
   rest(): void {
     if (this.#doc === undefined || !this.isComplete()) return;
     this.digest();
-    this.#resting = { updates: [this.encode()], cells: this.#cells() };
+    this.#resting = { update: this.encode(), cells: this.#cells() };
     this.#doc = undefined;
     this.#names.clear();
   }
@@ -192,15 +181,8 @@ export class SharedDocument {
    * @throws Error when the state vector cannot be decoded
    */
   encode(stateVector?: Uint8Array): Uint8Array {
-    if (stateVector !== undefined || this.#resting === undefined) {
-      return Y.encodeStateAsUpdate(this.#opened(), stateVector);
-    }
-    const [update, ...later] = this.#resting.updates;
-    if (update !== undefined && later.length === 0) return update;
-    // Merge the log, then hibernate again, because a new peer asks for all documents at once.
-    this.#opened();
-    this.rest();
-    return this.encode();
+    if (stateVector === undefined && this.#resting !== undefined) return this.#resting.update;
+    return Y.encodeStateAsUpdate(this.#opened(), stateVector);
   }
 
   /** A hash of the state vector and deletions. Equal on all peers with the same content and history. */
@@ -227,7 +209,7 @@ export class SharedDocument {
     const doc = new Y.Doc({ gc: true, guid: "" });
     // Yjs warns and picks a new client id if an update appears to come from its own.
     doc.clientID = 0;
-    if (this.#resting !== undefined) applyAll(doc, this.#resting.updates);
+    if (this.#resting !== undefined) Y.applyUpdate(doc, this.#resting.update);
     // Register every collection by name, whether or not it is accessed.
     for (const name of this.#resting?.cells.keys() ?? []) doc.getMap(name);
     this.#resting = undefined;
@@ -269,12 +251,6 @@ export class SharedDocument {
 /** A record's raw, unvalidated JSON. */
 export function textOf(cell: Cell): string {
   return String(cell.getContent()[0]);
-}
-
-function applyAll(doc: Y.Doc, updates: readonly Uint8Array[]): void {
-  doc.transact(() => {
-    for (const update of updates) Y.applyUpdate(doc, update);
-  });
 }
 
 function digestOf(snapshot: Y.Snapshot): string {

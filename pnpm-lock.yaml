@@ -4,6 +4,10 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
+patchedDependencies:
+  '@homebridge/ciao@1.4.2': 1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0
+  '@libp2p/mdns@12.0.44': a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d
+
 importers:
 
   .:
@@ -572,6 +576,9 @@ importers:
 
   packages/core/mesh:
     dependencies:
+      '@homebridge/ciao':
+        specifier: 1.4.2
+        version: 1.4.2(patch_hash=1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0)(supports-color@10.2.2)
       '@libp2p/crypto':
         specifier: 5.2.2
         version: 5.2.2
@@ -584,6 +591,9 @@ importers:
       '@libp2p/interface':
         specifier: 3.5.0
         version: 3.5.0
+      '@libp2p/mdns':
+        specifier: 12.0.44
+        version: 12.0.44(patch_hash=a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d)
       '@libp2p/noise':
         specifier: 17.0.17
         version: 17.0.17
@@ -614,6 +624,9 @@ importers:
       libp2p:
         specifier: 3.6.2
         version: 3.6.2
+      multicast-dns:
+        specifier: 7.2.5
+        version: 7.2.5
       uint8arraylist:
         specifier: 3.0.2
         version: 3.0.2
@@ -624,6 +637,9 @@ importers:
       '@types/dns-packet':
         specifier: 5.6.5
         version: 5.6.5
+      '@types/multicast-dns':
+        specifier: 7.2.4
+        version: 7.2.4
 
   packages/core/operations:
     dependencies:
@@ -2452,7 +2468,7 @@ importers:
     devDependencies:
       '@libp2p/mdns':
         specifier: 12.0.44
-        version: 12.0.44
+        version: 12.0.44(patch_hash=a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d)
       '@modelcontextprotocol/client':
         specifier: 2.6.0
         version: 2.6.0
@@ -3093,6 +3109,11 @@ packages:
   '@grpc/proto-loader@0.8.1':
     resolution: {integrity: sha512-wtF6h+DY6M3YaDBPAmvuuA6jV8Sif9MjtOI5euKFWRgCDl5PeDpPsHR9u2l6St5ceY8AZgoNDww5+HvEsXFsGg==}
     engines: {node: '>=6'}
+    hasBin: true
+
+  '@homebridge/ciao@1.4.2':
+    resolution: {integrity: sha512-8MNFOk6P7QIg7HypbQSv3t7gQk0AOEcNO06UV3sbbI3Xpy2G7GfsJ5F00xU5oQWyWn51HZ4YyZTh4EqJ7DciqQ==}
+    engines: {node: ^22.12.0 || ^24 || ^26}
     hasBin: true
 
   '@hono/node-server@2.2.0':
@@ -5789,6 +5810,13 @@ packages:
     resolution: {integrity: sha512-pdUVfIWcK0kCgK831ibqkZDcL7I9zljjOu0TQFnA+fiQ6y1CYqYB7RkTOHHO45FGMg5P/Mvk/+4ToQ7gAYAL5Q==}
     engines: {node: '>=6.0.0'}
 
+  source-map-support@0.5.21:
+    resolution: {integrity: sha512-uBHU3L3czsIyYXKX88fdrGovxdSCoTGDRZ6SYXtSRxLZUzHg5P/66Ht6uoUlHu9EZod+inXhKo3qQgwXUT/y1w==}
+
+  source-map@0.6.1:
+    resolution: {integrity: sha512-UjgapumWlbMhkBgzT7Ykc5YXUT46F0iKu8SGXq0bcwP5dz/h0Plj6enJqjz1Zbq2l5WaqYnrVbwWOWMyF3F47g==}
+    engines: {node: '>=0.10.0'}
+
   spi-device@3.1.2:
     resolution: {integrity: sha512-5ubnDcpFjMAiO32j7Jrg/EMSmnInoh9LFzh/abVSJxTjCbmUQdRDVgNG5mRlOpMZc+SCHNSzqKVHGe8n0mVKwA==}
     engines: {node: '>=10.0.0'}
@@ -6667,6 +6695,15 @@ snapshots:
       protobufjs: 7.6.6
       yargs: 17.7.3
 
+  '@homebridge/ciao@1.4.2(patch_hash=1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0)(supports-color@10.2.2)':
+    dependencies:
+      debug: 4.4.3(supports-color@10.2.2)
+      fast-deep-equal: 3.1.5
+      source-map-support: 0.5.21
+      tslib: 2.9.1
+    transitivePeerDependencies:
+      - supports-color
+
   '@hono/node-server@2.2.0(hono@4.13.29)':
     dependencies:
       hono: 4.13.29
@@ -6845,7 +6882,7 @@ snapshots:
       multiformats: 14.0.8
       weald: 1.1.3
 
-  '@libp2p/mdns@12.0.44':
+  '@libp2p/mdns@12.0.44(patch_hash=a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d)':
     dependencies:
       '@libp2p/interface': 3.5.0
       '@libp2p/interface-internal': 3.3.1
@@ -9567,6 +9604,13 @@ snapshots:
       atomic-sleep: 1.0.0
 
   source-map-js@1.3.0: {}
+
+  source-map-support@0.5.21:
+    dependencies:
+      buffer-from: 1.1.2
+      source-map: 0.6.1
+
+  source-map@0.6.1: {}
 
   spi-device@3.1.2:
     dependencies:

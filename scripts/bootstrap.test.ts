@@ -107,6 +107,14 @@ it("keeps a contributor's tools when the demo runs after a change to the lock fi
   expect(hasVitest()).toBe(true);
 });
 
+it("installs again after a change to a patch", async () => {
+  mkdirSync(join(project, "patches"));
+  writeFileSync(join(project, "patches/lamp.patch"), "old");
+  await bootstrap("start");
+  writeFileSync(join(project, "patches/lamp.patch"), "new");
+  expect((await bootstrap("start")).stderr).toContain("Dependencies are ready");
+});
+
 it("lets only `npm run workspace` add a new dependency to the lock file", async () => {
   publish("added");
   const path = join(project, "package.json");

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { supervise } from "./supervise.mjs";
 
@@ -55,7 +55,9 @@ function commands(scope, updatesLockFile) {
 
 function fingerprint(root) {
   const hash = createHash("sha256").update(process.arch);
-  for (const file of ["pnpm-lock.yaml", "pnpm-workspace.yaml", "package.json"]) {
+  const patches = existsSync(join(root, "patches")) ? readdirSync(join(root, "patches")).sort() : [];
+  const manifests = ["pnpm-lock.yaml", "pnpm-workspace.yaml", "package.json"];
+  for (const file of [...manifests, ...patches.map((name) => join("patches", name))]) {
     hash.update(readFileSync(join(root, file)));
   }
   return hash.digest("hex");

@@ -48,7 +48,13 @@ async function download(architecture: Architecture): Promise<string> {
 }
 
 function copyManifests(directory: string): void {
-  const manifests = ["package.json", "*/package.json", "packages/**/package.json", "pnpm-*.yaml"];
+  const manifests = [
+    "package.json",
+    "*/package.json",
+    "packages/**/package.json",
+    "pnpm-*.yaml",
+    "patches/*",
+  ];
   for (const file of globSync(manifests, { cwd: repositoryRoot, exclude: ["**/node_modules", "dist"] })) {
     mkdirSync(join(directory, dirname(file)), { recursive: true });
     copyFileSync(join(repositoryRoot, file), join(directory, file));

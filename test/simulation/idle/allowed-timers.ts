@@ -50,5 +50,5 @@ export const clockTimers: Readonly<Record<string, Allowance>> = {
 
 /** The reasons for timers that bypass the clock, by library or file. */
 export const nativeTimers: Readonly<Record<string, string>> = {
-  "@libp2p/gossipsub": "Its heartbeat, every 5 s, maintains the overlay and expires messages",
+  "@libp2p/gossipsub": "Its heartbeat, every 0.7 s, maintains the overlay and expires messages",
 };

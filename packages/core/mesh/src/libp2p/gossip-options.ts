@@ -4,9 +4,6 @@ import { MAX_GOSSIP_BYTES } from "../network.ts";
 /** Maximum gossip frame size. One frame may carry several messages that a peer missed. */
 const MAX_FRAME_BYTES = 4 * MAX_GOSSIP_BYTES + 64 * 1024;
 
-/** The heartbeats for which a message can still be requested. One more than the default, as slow beats count too. */
-export const MESSAGE_CACHE_BEATS = 6;
-
 /** Overrides of gossipsub's defaults, each with its reason. */
 export const gossipOptions: Partial<GossipsubOpts> = {
   globalSignaturePolicy: "StrictSign",
@@ -20,9 +17,8 @@ export const gossipOptions: Partial<GossipsubOpts> = {
   fastMsgIdFn: ({ from, seqno }) => `${textOf(seqno)} ${textOf(from)}`,
   // Messages are forwarded by `libp2pGossip`, which leaves out the peers that have sent a copy.
   asyncValidation: true,
-  // The pace of an idle peer. `GossipHeartbeat` adds beats while there is work for them.
-  heartbeatInterval: 5_000,
-  mcacheLength: MESSAGE_CACHE_BEATS,
+  // Missed messages are advertised at each heartbeat, so this bounds their delay.
+  heartbeatInterval: 700,
   // The author sends to all its connections, so fewer peers need to forward. Each copy costs a small machine
   // a decryption and a write. Heartbeats advertise whatever is missed.
   D: 4,

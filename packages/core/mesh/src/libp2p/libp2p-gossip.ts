@@ -1,16 +1,15 @@
 import type { GossipSub, GossipsubMessage, Message, TopicValidatorResult } from "@libp2p/gossipsub";
-import type { Libp2p, PeerId } from "@libp2p/interface";
-import { type Clock, Emitter, type Logger } from "@pi-controller/runtime";
+import type { PeerId } from "@libp2p/interface";
+import { Emitter, type Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ConnectionGater } from "../gating/ports.ts";
 import { type Gossip, type GossipMessage, MAX_GOSSIP_BYTES } from "../network.ts";
 import { protocolPrefix } from "./create-node.ts";
-import { GossipHeartbeat } from "./gossip-heartbeat.ts";
 
 /** Passed in, because importing the enum would load all of gossipsub; see gossip-services.ts. */
 type Verdicts = typeof TopicValidatorResult;
 
-/** The method is public in gossipsub's class, but missing from its interface. */
+/** gossipsub documents this method with its option `asyncValidation`, but leaves it out of its interface. */
 type Router = GossipSub & {
   reportMessageValidationResult(messageId: string, source: string, verdict: TopicValidatorResult): void;
 };
@@ -18,36 +17,29 @@ type Router = GossipSub & {
 export interface Libp2pGossip extends Gossip {
   topics(): readonly string[];
   /** Attaches to the gossipsub service of a started node. */
-  attach(node: Libp2p, gossipsub: GossipSub, verdicts: Verdicts): void;
+  attach(gossipsub: GossipSub, verdicts: Verdicts): void;
   detach(): void;
 }
 
 /** Gossip over gossipsub, on topics that belong to this mesh alone. */
 export function libp2pGossip(
-  {
-    clock,
-    gater,
-    logger,
-  }: { readonly clock: Clock; readonly gater: ConnectionGater; readonly logger: Logger },
+  { gater, logger }: { readonly gater: ConnectionGater; readonly logger: Logger },
   self: NodeId,
   meshName: string,
 ): Libp2pGossip {
   const prefix = `/${protocolPrefix(meshName)}/`;
   const topics = new Map<string, Emitter<GossipMessage>>();
-  const heartbeat = new GossipHeartbeat({ clock, logger });
   let attached: { readonly gossipsub: Router; readonly verdicts: Verdicts } | undefined;
   return {
     topics: () => [...topics.keys()].sort(),
-    attach(node, gossipsub, verdicts) {
+    attach(gossipsub, verdicts) {
       attached = { gossipsub: gossipsub as Router, verdicts };
-      heartbeat.start(gossipsub, node);
       gossipsub.addEventListener("message", ({ detail }) => onMessage(detail));
       gossipsub.addEventListener("gossipsub:message", ({ detail }) => setImmediate(forward, detail));
       for (const topic of topics.keys()) listenTo(topic);
     },
     detach() {
       attached = undefined;
-      heartbeat.stop();
     },
     async publish(topic, payload) {
       if (payload.byteLength > MAX_GOSSIP_BYTES) {
@@ -57,7 +49,6 @@ export function libp2pGossip(
         );
       }
       const result = await attached?.gossipsub.publish(prefix + topic, payload);
-      heartbeat.advertise();
       return result?.recipients.map((peer) => peer.toString()) ?? [];
     },
     subscribe: (topic, listener) => (topics.get(topic) ?? join(topic)).on(listener),

@@ -155,7 +155,7 @@ class Libp2pNetwork implements Network {
       dialDirectly: directDialler(dialling),
       failOver: failoverDialler(dialling),
     };
-    if (node.services.gossipsub && verdicts) this.#gossip?.attach(node, node.services.gossipsub, verdicts);
+    if (node.services.gossipsub && verdicts) this.#gossip?.attach(node.services.gossipsub, verdicts);
     this.#cutDisallowed();
     this.#noticeAddresses();
   }

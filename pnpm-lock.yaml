@@ -530,6 +530,9 @@ importers:
       i2c-bus:
         specifier: 5.2.3
         version: 5.2.3
+      pigpio:
+        specifier: 3.3.1
+        version: 3.3.1
       spi-device:
         specifier: 3.1.2
         version: 3.1.2
@@ -5541,6 +5544,10 @@ packages:
     resolution: {integrity: sha512-qcJu88Q2IWqJsDD529JKMdwGm/dvInW4HvQnRwiH9JtihJvzGOscDtHE3x1pBKeUOTysQ8kVmLnJ2kJu7yhcGA==}
     engines: {node: '>=12'}
 
+  pigpio@3.3.1:
+    resolution: {integrity: sha512-z7J55K14IwWkA+oW5JHzWcgwThFAuJ7IzV3A2//yRm4jJ2DTU0DHIy91DB0siOi12rvvlrIhRetEuAo0ztF/vQ==}
+    engines: {node: '>=10.0.0'}
+
   pino-abstract-transport@3.0.0:
     resolution: {integrity: sha512-wlfUczU+n7Hy/Ha5j9a/gZNy7We5+cXp8YL+X+PG8S0KXxw7n/JXA3c46Y0zQznIJ83URJiwy7Lh56WLokNuxg==}
 
@@ -9285,6 +9292,12 @@ snapshots:
   picocolors@1.1.1: {}
 
   picomatch@4.0.7: {}
+
+  pigpio@3.3.1:
+    dependencies:
+      bindings: 1.5.0
+      nan: 2.31.0
+    optional: true
 
   pino-abstract-transport@3.0.0:
     dependencies:

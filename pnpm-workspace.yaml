@@ -22,6 +22,7 @@ allowBuilds:
   koffi: false
   # Would be built for the Node that runs pnpm; scripts/build-addons.mjs builds them for the one that runs the peer.
   i2c-bus: false
+  pigpio: false
   spi-device: false
   # Only warns of how its version is asked for.
   protobufjs: false

@@ -6,7 +6,10 @@ settings:
 
 patchedDependencies:
   '@homebridge/ciao@1.4.2': 1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0
+  '@libp2p/circuit-relay-v2@4.2.22': 6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237
+  '@libp2p/gossipsub@17.2.9': 47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d
   '@libp2p/mdns@12.0.44': a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d
+  retimeable-signal@1.0.1: 1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d
 
 importers:
 
@@ -582,12 +585,15 @@ importers:
       '@homebridge/ciao':
         specifier: 1.4.2
         version: 1.4.2(patch_hash=1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0)(supports-color@10.2.2)
+      '@libp2p/circuit-relay-v2':
+        specifier: 4.2.22
+        version: 4.2.22(patch_hash=6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237)
       '@libp2p/crypto':
         specifier: 5.2.2
         version: 5.2.2
       '@libp2p/gossipsub':
         specifier: 17.2.9
-        version: 17.2.9
+        version: 17.2.9(patch_hash=47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d)
       '@libp2p/identify':
         specifier: 4.1.23
         version: 4.1.23
@@ -2287,7 +2293,7 @@ importers:
         version: 5.2.2
       '@libp2p/gossipsub':
         specifier: 17.2.9
-        version: 17.2.9
+        version: 17.2.9(patch_hash=47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d)
       '@libp2p/identify':
         specifier: 4.1.23
         version: 4.1.23
@@ -3254,6 +3260,9 @@ packages:
 
   '@leichtgewicht/ip-codec@2.0.5':
     resolution: {integrity: sha512-Vo+PSpZG2/fmgmiNzYK9qWRh8h/CHrwD0mo1h1DzL4yzHNSfWYujGTYsWGreD000gcgmZ7K4Ys6Tx9TxtsKdDw==}
+
+  '@libp2p/circuit-relay-v2@4.2.22':
+    resolution: {integrity: sha512-6TvZeh6BP8WdjHz9POlSFKtSxFSCN2TjyNO7zZWQ6eHsZd1VOFDAcH/N313i6vpf3JXFmptqbheZTNmB38stYw==}
 
   '@libp2p/crypto@5.2.2':
     resolution: {integrity: sha512-eRXv0OvzU0pYKKLPsD7hDicnH2cGI3brt5Asj7kkHpiOUF203na/W74G+CIflBooVPzP4SvCI0ut33DiPUA3rA==}
@@ -5386,6 +5395,11 @@ packages:
     engines: {node: ^10 || ^12 || ^13.7 || ^14 || >=15.0.1}
     hasBin: true
 
+  nanoid@6.0.2:
+    resolution: {integrity: sha512-hIvVOb9Qr1p/9CNNLOe0OlWvgx/ziTsVwKN/GDSsuArN2K0wDiafP3s0SWmsm7o2BdnyS8Z9Z64NFBUbn6ziBg==}
+    engines: {node: ^22 || ^24 || >=26}
+    hasBin: true
+
   napi-macros@2.2.2:
     resolution: {integrity: sha512-hmEVtAGYzVQpCKdbQea4skABsdXW4RUh5t5mJ2zzqowJS2OyXZTU1KhDVFhx+NlWZ4ap9mqR9TcDO3LTTttd+g==}
 
@@ -5707,6 +5721,9 @@ packages:
   require-from-string@2.0.2:
     resolution: {integrity: sha512-Xf0nWe6RseziFMu+Ap9biiUbmplq6S9/p+7w7YXP/JBHhrUDDUhwa+vANyubuqfZWTveU//DYVGsDG7RKL/vEw==}
     engines: {node: '>=0.10.0'}
+
+  retimeable-signal@1.0.1:
+    resolution: {integrity: sha512-Cy26CYfbWnYu8HMoJeDhaMpW/EYFIbne3vMf6G9RSrOyWYXbPehja/BEdzpqmM84uy2bfBD7NPZhoQ4GZEtgvg==}
 
   rfc4648@1.5.4:
     resolution: {integrity: sha512-rRg/6Lb+IGfJqO05HZkN50UtY7K/JhxJag1kP23+zyMfrvoB0B7RWv06MbOzoc79RgCdNTiUaNsTT1AJZ7Z+cg==}
@@ -6821,6 +6838,27 @@ snapshots:
 
   '@leichtgewicht/ip-codec@2.0.5': {}
 
+  '@libp2p/circuit-relay-v2@4.2.22(patch_hash=6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237)':
+    dependencies:
+      '@libp2p/crypto': 5.2.2
+      '@libp2p/interface': 3.5.0
+      '@libp2p/interface-internal': 3.3.1
+      '@libp2p/peer-collections': 7.0.37
+      '@libp2p/peer-id': 6.0.20
+      '@libp2p/peer-record': 9.0.21
+      '@libp2p/utils': 7.4.9
+      '@multiformats/multiaddr': 13.0.3
+      '@multiformats/multiaddr-matcher': 3.0.2
+      any-signal: 4.2.0
+      main-event: 1.0.5
+      multiformats: 14.0.8
+      nanoid: 6.0.2
+      progress-events: 1.1.0
+      protons-runtime: 7.1.2
+      retimeable-signal: 1.0.1(patch_hash=1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d)
+      uint8arraylist: 3.0.2
+      uint8arrays: 6.1.1
+
   '@libp2p/crypto@5.2.2':
     dependencies:
       '@libp2p/interface': 3.5.0
@@ -6831,7 +6869,7 @@ snapshots:
       uint8arraylist: 3.0.2
       uint8arrays: 6.1.1
 
-  '@libp2p/gossipsub@17.2.9':
+  '@libp2p/gossipsub@17.2.9(patch_hash=47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d)':
     dependencies:
       '@libp2p/crypto': 5.2.2
       '@libp2p/interface': 3.5.0
@@ -9146,6 +9184,8 @@ snapshots:
 
   nanoid@3.3.20: {}
 
+  nanoid@6.0.2: {}
+
   napi-macros@2.2.2: {}
 
   napi-windows-process-start-time@0.1.0:
@@ -9469,6 +9509,8 @@ snapshots:
   require-directory@2.1.1: {}
 
   require-from-string@2.0.2: {}
+
+  retimeable-signal@1.0.1(patch_hash=1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d): {}
 
   rfc4648@1.5.4: {}
 

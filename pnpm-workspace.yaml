@@ -42,3 +42,12 @@ patchedDependencies:
   # Adds options for the interfaces, the sockets and the logger, and leaves the process's error handling alone. As published, it
   # polls the interfaces, answers senders on any network, prints to the console, and installs source-map-support.
   "@homebridge/ciao@1.4.2": patches/@homebridge__ciao@1.4.2.patch
+  # Makes circuits fit for long use. As published, a relay keeps a copy of all that the dialler sends, buffers without limit for a
+  # slow reader, ends a circuit with its reservation, and may pick a circuit or a stale connection to carry a new one. A target
+  # leaks a listener with each reservation, and refuses a relay for good after one failed dial.
+  "@libp2p/circuit-relay-v2@4.2.22": patches/@libp2p__circuit-relay-v2@4.2.22.patch
+  # Lets a timer be reset more than once. As published, a relay drops a reservation that has just been renewed.
+  retimeable-signal@1.0.1: patches/retimeable-signal@1.0.1.patch
+  # Replaces a stream that closed while it was being opened, as when two peers dial each other at once. As published, it keeps that
+  # stream, and never sends to the peer again.
+  "@libp2p/gossipsub@17.2.9": patches/@libp2p__gossipsub@17.2.9.patch

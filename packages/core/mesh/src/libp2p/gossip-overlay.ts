@@ -1,4 +1,3 @@
-import type { GossipSub } from "@libp2p/gossipsub";
 import type { Connection, IdentifyResult, Stream } from "@libp2p/interface";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { AddressBook } from "../address-book.ts";
@@ -17,9 +16,6 @@ interface Components {
 }
 
 type Link = Pick<PeerLink, "connection" | "open" | "peer">;
-
-/** The field is public in gossipsub's class, but missing from its interface. */
-type Router = GossipSub & { readonly streamsOutbound: Map<string, unknown> };
 
 /**
  * Keeps a gossipsub stream open to every connected peer. gossipsub opens one when libp2p's identify finds that a peer
@@ -43,14 +39,12 @@ export class GossipOverlay {
   /** Restarts gossip with a peer that is still connected but has lost its stream. gossipsub never does so itself. */
   repair(link: Link): void {
     const { node } = this.#components;
-    const router = node.services.gossipsub as Router | undefined;
+    const router = node.services.gossipsub;
     if (router === undefined || !link.open) return;
     const { remotePeer } = link.connection;
     const streams = node.getConnections(remotePeer).flatMap(gossipStreams);
     if (streams.some((stream) => stream.direction === "outbound" && isWritable(stream))) return;
 
-    // gossipsub keeps a stream that closed while it was being opened, and then opens no other.
-    router.streamsOutbound.delete(link.peer);
     // After a read error, gossipsub half-closes its streams and forgets the peer's topics. The peer lists them only on
     // a new stream, so it has to lose the old one.
     if (!router.getPeers().some((peer) => peer.equals(remotePeer))) {

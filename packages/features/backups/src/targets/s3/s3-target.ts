@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import type { ObjectVersion } from "@aws-sdk/client-s3";
 import type { ByteRange, ListedFile } from "@pi-controller/hosts/ssh";
 import { type CopyTarget, type TargetSettings, wrongField } from "../copy-target.ts";
 import { Bucket, incompleteList, isTransient } from "./bucket.ts";
@@ -114,51 +113,43 @@ async function sha256Of(body: Readable): Promise<string> {
   return hash.digest("hex");
 }
 
-/** Versions go first: after a failure, the file is still listed, and so is removed again. */
 async function remove(
   bucket: Bucket,
   name: string,
   onVersionsKept?: (reason: string) => void,
 ): Promise<void> {
-  let refusal: S3Refusal | undefined;
-  try {
-    if (await removeVersions(bucket, name)) return;
-  } catch (error) {
-    // Owners withhold this right on purpose, and some servers have no versions, so a refusal must not stop backups.
-    if (!(error instanceof S3Refusal) || isTransient(error)) throw error;
-    refusal = error;
-  }
   const deletion = await bucket
     .run("delete", (s3) => s3.deleteObject(bucket.locate(name)))
     .catch(unlessMissing);
   if (!deletion?.DeleteMarker && deletion?.VersionId === undefined) return;
-  // The bucket has only added a delete marker.
-  if (refusal === undefined) await removeVersions(bucket, name);
-  else onVersionsKept?.(refusal.message);
+  // The file is only hidden so far.
+  try {
+    await removeVersions(bucket, name);
+  } catch (error) {
+    // Owners withhold this right on purpose, so a refusal must not stop backups. After any other failure, callers try again.
+    if (!(error instanceof S3Refusal) || isTransient(error)) throw error;
+    onVersionsKept?.(error.message);
+  }
 }
 
-/**
- * Removes the oldest version first and delete markers last, so that an interruption never brings an older version back.
- *
- * @returns whether there were any
- */
-async function removeVersions(bucket: Bucket, name: string): Promise<boolean> {
+/** Delete markers go last, since removing one would bring back any version that is left. */
+async function removeVersions(bucket: Bucket, name: string): Promise<void> {
   const file = bucket.locate(name);
-  const [versions, markers]: [ObjectVersion[], ObjectVersion[]] = [[], []];
+  const [versions, markers]: [(string | undefined)[], (string | undefined)[]] = [[], []];
+  const idsIn = (entries: readonly { Key?: string | undefined; VersionId?: string | undefined }[] = []) =>
+    entries.filter(({ Key }) => Key === file.Key).map(({ VersionId }) => VersionId);
   for (let start = {}, isDone = false; !isDone;) {
     const query = { Bucket: file.Bucket, Prefix: file.Key, ...start };
     const page = await bucket.run("list the versions of", (s3) => s3.listObjectVersions(query));
-    versions.push(...(page.Versions ?? []));
-    markers.push(...(page.DeleteMarkers ?? []));
+    versions.push(...idsIn(page.Versions));
+    markers.push(...idsIn(page.DeleteMarkers));
     start = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
     isDone = !page.IsTruncated || !page.NextKeyMarker;
   }
-  const own = [...versions.toReversed(), ...markers].filter(({ Key }) => Key === file.Key);
-  for (const { VersionId } of own)
+  for (const id of [...versions, ...markers])
     await bucket
-      .run("delete the versions of", (s3) => s3.deleteObject({ ...file, VersionId }))
+      .run("delete the versions of", (s3) => s3.deleteObject({ ...file, VersionId: id }))
       .catch(unlessMissing);
-  return own.length > 0;
 }
 
 /** Amazon reports success for deleting what is missing, but not every service does. */

@@ -93,6 +93,9 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
     const web =
       app === "wiki" ? ({ service: "web", port: 80, scheme: "http", loopbackPort: 20_080 } as const) : null;
     const revision = await stage(app, texts);
+    // As the peer does before it changes an app's files.
+    if ((await root().listAppCopies()).some((each) => each.app === app))
+      await root().setAppMode({ app, copy, mode: "held" });
     await perform({ kind: "install", ...revision, copy, images: {}, web, avoidNetworks: ["172.27.0.0/16"] });
     await root().setAppMode({ app, copy, mode: "active" });
     await perform({ kind: "up", app, waitSeconds: 120, settleSeconds });
@@ -318,6 +321,7 @@ describe.skipIf(skipWithout(capabilities.machines))("apps' root actions with rea
     await shell(`ln -s /etc/node.env ${PROJECT}/c.conf`);
     await expect(deployWiki({ "c.conf": "1" })).rejects.toThrow("symbolic link");
     expect(await shell("cat /etc/node.env")).toBe("A=1");
+    await deployWiki();
   });
 
   it("starts no container after a power cut until the gate is opened", async () => {

@@ -123,6 +123,13 @@ volumes: { pages: { driver: local, driver_opts: { type: none, o: bind, device: .
     expect(await shell("docker exec private-main-1 stat -c '%a %u' /run/secrets/key /pages")).toBe(
       "600 1000\n755 1000",
     );
+  });
+
+  it("writes nothing where the containers of a running app can write", async () => {
+    const project = "/var/lib/pi-controller-apps/private/project";
+    await shell(`rm ${project}/compose.yaml`);
+    await install("private", single("command: sleep 999"));
+    expect(await shell(`ls ${project}`)).not.toContain("compose.yaml");
     await perform({ kind: "remove", app: "private", deleteData: true });
   });
 

@@ -25,13 +25,18 @@ const mounting = (...volumes: string[]) => ({
 const LARGE = "x".repeat(MAX_APP_FILE_BYTES + 1);
 
 describe("collectFiles", () => {
-  it("names the links in a mounted folder that leave the app's folder, and sends only the others", async () => {
-    const folder = folderWith({ ...mounting("./enabled:/e"), "enabled/a": "", "available/b": "" });
+  it("names the links in a mounted folder that leave all mounts, and sends only the others", async () => {
+    const folder = folderWith({
+      ...mounting("./enabled:/e", "./available:/a"),
+      "enabled/a": "",
+      "available/b": "",
+      key: "secret",
+    });
     symlinkSync("../available/b", join(folder, "enabled/b"));
-    symlinkSync(join(folderWith({ key: "secret" }), "key"), join(folder, "enabled/c"));
+    symlinkSync("../key", join(folder, "enabled/c"));
     symlinkSync("missing", join(folder, "enabled/d"));
     const { files, remarks } = await collect(folder);
-    expect(files.map(({ path }) => path)).toEqual(["compose.yaml", "enabled/a", "enabled/b"]);
+    expect(files.map(({ path }) => path)).toEqual(["available/b", "compose.yaml", "enabled/a", "enabled/b"]);
     expect(remarks).toEqual([expect.stringMatching(/^Links .*: \.\/enabled\/c, \.\/enabled\/d$/)]);
   });
 

@@ -19,11 +19,11 @@ export type SourceEntry =
 /** The folder of a Compose file on the user's computer. Paths are relative to it, and it is the empty string. */
 export interface FileSource {
   /**
-   * @param mount the mounted folder that contains the path. Links in it are foreign unless they lead into it or the app's folder
+   * @param mounts all mounted folders, for a path below one of them. A link there is foreign unless it leads into one
    * @returns undefined if there is neither a regular file nor a folder
    * @throws MeshError if it cannot be read
    */
-  inspect(path: string, mount?: string): Promise<SourceEntry | undefined>;
+  inspect(path: string, mounts?: readonly string[]): Promise<SourceEntry | undefined>;
   /** @throws MeshError if it cannot be read */
   read(path: string): Promise<Uint8Array>;
 }
@@ -46,7 +46,7 @@ const TOTAL_LIMIT = `an app's files are limited to ${MAX_APP_FILES} files and ${
 /** What a mounted folder loses on its way to the node. */
 const LOSSES = {
   empty: "Empty folders are not sent. Put a file into",
-  link: "Links that are broken or lead out of the app's folder are not sent. Put the file itself at",
+  link: "Links that are broken or lead out of the mounted folders are not sent. Put the file itself at",
   mode: "Folders' permissions are not sent. On the node, they are 0755 for",
 };
 
@@ -109,7 +109,7 @@ export async function collectFiles(
     );
   const skipped = isInUse ? [...folders] : [];
   for (const folder of isInUse ? [] : folders) {
-    const problem = await selection.addFolder(folder);
+    const problem = await selection.addFolder(folder, folders);
     if (problem === undefined) continue;
     skipped.push(folder);
     remarks.push(
@@ -155,7 +155,7 @@ class Selection {
   }
 
   /** @returns why nothing was added; undefined on success */
-  async addFolder(folder: string): Promise<string | undefined> {
+  async addFolder(folder: string, mounts: readonly string[]): Promise<string | undefined> {
     const before = { count: this.files.length, bytes: this.#bytes };
     try {
       const paths = [folder];
@@ -163,7 +163,7 @@ class Selection {
       for (const path of paths) {
         // This also ends a loop of links.
         if (paths.length > 16 * MAX_APP_FILES) throw new MeshError("INVALID_ARGUMENT", TOTAL_LIMIT);
-        const entry = await this.#source.inspect(path, path === folder ? undefined : folder);
+        const entry = await this.#source.inspect(path, path === folder ? undefined : mounts);
         if (entry?.kind === "file") await this.addFile(path, entry);
         if (entry?.kind === "foreign link") losses.push({ loss: "link", path });
         if (entry?.kind !== "folder") continue;

@@ -8,10 +8,16 @@ import type { FileSource } from "./collect.ts";
 /** A folder on this computer. A link that the Compose file names is followed, as Compose and Docker follow it. */
 export function diskSource(folder: string): FileSource {
   return {
-    async inspect(path, mount) {
+    async inspect(path, mounts) {
       try {
         const file = join(folder, path);
-        if (mount !== undefined && (await isLinkOutOf([folder, join(folder, mount)], file)))
+        if (
+          mounts !== undefined &&
+          (await isLinkOutOf(
+            mounts.map((mount) => resolve(folder, mount)),
+            file,
+          ))
+        )
           return { kind: "foreign link" };
         const status = await stat(file);
         if (status.isDirectory()) {

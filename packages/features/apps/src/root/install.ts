@@ -111,8 +111,8 @@ export async function install(
   const mode = await readMode(access, app);
   if (mode === undefined) await writeMode(access, app, { copy, mode: "held" });
   await storeRevision(access, app, digest);
-  // Root must not write where running containers can. A change that leaves them running has no new files for them.
-  if (mode?.mode !== "active") {
+  // Root must not write where running containers can. A change that does not hold the app has no new files for it.
+  if (mode === undefined || mode.mode === "held") {
     const earlier = last ?? (await readJson<Installation>(access, places.lastInstallation));
     await updateProject(access, app, digest, earlier?.digest);
     await giveMountsToOwners(access, places.project, newMounts);

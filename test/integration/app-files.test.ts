@@ -177,6 +177,28 @@ describe.skipIf(skipWithout(capabilities.newestPrograms))("an app's files", { ti
     });
   });
 
+  it("are refused with the line of a misspelt restart policy, which Compose accepts", async () => {
+    const folder = folderWith({
+      "compose.yaml": "services:\n  web:\n    image: a\n    restart: unless-stoped",
+    });
+    expect((await planOf(folder)).refusals).toContain("compose.yaml, line 4: services.web.restart must be");
+  });
+
+  it("do not call a missing file an empty folder", async () => {
+    const { refusals, remarks } = await planOf(folderWith(mounting("./app.ini:/app.ini:ro")));
+    expect(refusals).toContain("not among the app's files");
+    expect(remarks).not.toContain("empty folder");
+  });
+
+  it("keep their owner if the user changes, and the plan says so", async () => {
+    const asUser = (user: number) =>
+      folderWith({ "compose.yaml": webWith(`user: '${user}', volumes: [./d:/data]`) });
+    const { composeFiles, files } = await readDiskProject(asUser(1_000));
+    const resolution = readComposeOutput(runCompose(COMPOSE, composeFiles, files));
+    const { remarks } = await planOf(asUser(1_001), { previous: { composeFiles, files, resolution } });
+    expect(remarks).toContain("the data in /data keeps its owner");
+  });
+
   it("get a new mode without losing what the app has written", async () => {
     const [folder, root] = [
       folderWith({ ...mounting("./acme.json:/a"), "acme.json": "" }),

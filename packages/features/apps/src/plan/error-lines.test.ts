@@ -30,8 +30,9 @@ it("gives no line for an error whose key the file does not have", () => {
 
 it.each([
   ["   ports:", "line 4 is not valid YAML"],
-  ["\tports: []", "line 4 is indented with a tab"],
-  ["\u00A0\u00A0\u00A0\u00A0ports: []", "line 4 is indented with a tab or a no-break space"],
+  ["\tports: []", "line 4 has a tab"],
+  ["\u00A0\u00A0\u00A0\u00A0ports: []", "line 4 has a tab or a no-break space"],
+  ["    user:\u00A0node\n    init: true", "line 4 has a tab or a no-break space"],
   ["    prots: []", PROTS],
   ["    ports: 80", "line 4: services.web.ports must be a list"],
   ["  restart: always", "line 4: services.restart must be indented lines"],

@@ -59,14 +59,14 @@ export function findMistakes(composeFiles: readonly AppFile[]): NodePlan["refusa
     const odd = text
       .split("\n")
       .slice(mistake.line - 1, mistake.line + 1)
-      .findIndex((line) => /^ *[\t\u00A0]\s*\w+:/.test(line));
+      .findIndex((line) => /^ *(?:[\t\u00A0]\s*\w+:|\w+:\u00A0)/.test(line));
     const problem = mistake.text
       ? `: ${mistake.text}`
       : " is not valid YAML. Check its indentation and quotes.";
     const place =
       odd < 0
         ? mistake.line + problem
-        : `${mistake.line + odd} is indented with a tab or a no-break space. Use plain spaces.`;
+        : `${mistake.line + odd} has a tab or a no-break space. Use plain spaces.`;
     return { cause: "file" as const, message: `${file.path}, line ${place}`.slice(0, 1_024) };
   });
 }

@@ -7,6 +7,7 @@ import { findMistakes, withLine } from "./error-lines.ts";
 import { type ComposeApp, type Finding, listed, refusal, remark } from "./facts.ts";
 
 const MAX_SERVICES = 100;
+const RESTART_POLICY = /^(?:|no|none|always|unless-stopped|on-failure)(?::\d+)?$/;
 /** From the parser of older and of newer releases of Compose. */
 const YAML_ERROR = /(?:^|\s)(?:yaml: |go-yaml )|^services must be a mapping/;
 
@@ -19,7 +20,10 @@ export function* checkFileKinds(composeFiles: readonly AppFile[]): Generator<Fin
   }
 }
 
-export function* checkServices({ config: { services } }: ComposeApp): Generator<Finding> {
+export function* checkServices(
+  { config: { services } }: ComposeApp,
+  composeFiles: readonly AppFile[],
+): Generator<Finding> {
   if (services.length === 0)
     yield refusal(
       "file",
@@ -27,7 +31,12 @@ export function* checkServices({ config: { services } }: ComposeApp): Generator<
     );
   if (services.length > MAX_SERVICES)
     yield refusal("file", `The Compose file has ${services.length} services; the limit is ${MAX_SERVICES}.`);
-  for (const { name } of services) {
+  for (const { name, restart = "" } of services) {
+    // Compose accepts any text, and Docker refuses it only once the old containers are gone.
+    if (!RESTART_POLICY.test(restart)) {
+      const mistake = `services.${name}.restart must be "no", always, on-failure or unless-stopped.`;
+      yield refusal("file", withLine(mistake, composeFiles) ?? mistake);
+    }
     if (!serviceNameSchema.safeParse(name).success)
       yield refusal(
         "file",

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import type { NodePlan } from "../contract/index.ts";
 import { isWithin, looksLikeFile } from "../files/paths.ts";
 import type { ComposeMount, ComposeService } from "./compose-config.ts";
-import { type ComposeApp, type Finding, type NodeFacts, refusal, remark } from "./facts.ts";
+import { type ComposeApp, type Finding, listed, type NodeFacts, refusal, remark } from "./facts.ts";
 
 export type Mount = NodePlan["services"][number]["volumes"][number] & {
   /** The absolute path on the node, for a `folder` or `host` mount. */
@@ -104,6 +104,19 @@ export function* checkDroppedData(app: ComposeApp, previous: ComposeApp): Genera
     if (!isReadOnly && !current.some((mount) => isWithin(source, mount.source)))
       yield remark(
         `${source} is no longer mounted. Its data stays on the node, but the app will not see it.`,
+      );
+  }
+}
+
+/** Warns of data that a service's new user may be unable to use. Who should own it is the owner's choice. */
+export function* checkChangedUsers(app: ComposeApp, previous: ComposeApp): Generator<Finding> {
+  for (const service of app.config.services) {
+    const old = previous.config.services.find(({ name }) => name === service.name);
+    if (old === undefined || old.user === service.user || /^(?:0|root)(?::|$)/.test(service.user)) continue;
+    const data = mountsOf(previous, old).filter(({ isReadOnly }) => !isReadOnly);
+    if (data.length > 0)
+      yield remark(
+        `${service.name} gets another user, but the data in ${listed(data.map(({ target }) => target))} keeps its owner. If the service cannot write there, run chown on the node.`,
       );
   }
 }

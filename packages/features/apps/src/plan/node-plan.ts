@@ -18,7 +18,7 @@ import {
 } from "./file-checks.ts";
 import { checkImages } from "./images.ts";
 import { createMask, type Mask } from "./masking.ts";
-import { checkDroppedData, checkMounts, mountsOf } from "./mounts.ts";
+import { checkChangedUsers, checkDroppedData, checkMounts, mountsOf } from "./mounts.ts";
 import { checkPorts, publishedPortsOf } from "./ports.ts";
 import { checkDevices, checkDisk, checkMemory, devicePathsOf } from "./resources.ts";
 import { rootGrantsOf } from "./root-grants.ts";
@@ -106,7 +106,7 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
     paths.includes(posix.resolve(folder, path.replace(/^~/, "/root"))),
   );
   const findings = [
-    ...checkServices(app),
+    ...checkServices(app, composeFiles),
     ...(input.findings ?? []),
     ...checkReferences(mounted),
     ...checkNames(app, node),
@@ -118,7 +118,11 @@ export function planOnNode(input: PlanInput): { plan: NodePlan; web: Web | null 
     ...(web === null ? [] : checkWeb(config, web)),
     ...(before === undefined
       ? []
-      : [...checkVolumeChanges(app, before, node), ...checkDroppedData(app, before)]),
+      : [
+          ...checkVolumeChanges(app, before, node),
+          ...checkDroppedData(app, before),
+          ...checkChangedUsers(app, before),
+        ]),
     ...(before ? checkEnvironment(app, before, { next: secretFiles, old: oldSecretFiles }) : []),
     ...checkVariables(resolution.unsetVariables, composeFiles, secretFiles),
     ...checkMounts(app, node, [...files.map(({ path }) => path), ...largeFilesIn(files)]),

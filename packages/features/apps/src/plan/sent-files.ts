@@ -1,6 +1,7 @@
 // Compares what Compose mounts from the app's folder with the prediction by which the files were chosen.
 import type { AppFile } from "../contract/index.ts";
 import { isWithin, modeOf, type Reference } from "../files/index.ts";
+import { looksLikeFile } from "../files/paths.ts";
 import { type ComposeApp, type Finding, listed, type NodeFacts, refusal, remark } from "./facts.ts";
 import { mountsOf } from "./mounts.ts";
 
@@ -16,7 +17,7 @@ export function* checkSentFiles(
         each.place === "app" && (each.unset.length === 0 ? isWithin(path, each.path) : each.path === path),
     );
   for (const service of app.config.services) {
-    for (const { device, isReadOnly, kind, path = "", source } of mountsOf(app, service)) {
+    for (const { device, isReadOnly, kind, mustExist, path = "", source } of mountsOf(app, service)) {
       if (kind !== "folder") continue;
       const subject = `${service.name} mounts ${source}`;
       const isNew = !node.paths.includes(path);
@@ -38,6 +39,7 @@ export function* checkSentFiles(
       else if (
         isNew &&
         sent.length === 0 &&
+        !(mustExist || looksLikeFile(path)) &&
         (isReadOnly || predicted.some(({ written }) => written.includes("$")))
       )
         yield remark(`${source} starts as an empty folder, because no files were sent for it.`);

@@ -10,6 +10,7 @@ patchedDependencies:
   '@libp2p/gossipsub@17.2.9': 47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d
   '@libp2p/mdns@12.0.44': a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d
   retimeable-signal@1.0.1: 1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d
+  xsalsa20@1.2.0: 14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c
 
 importers:
 
@@ -609,6 +610,9 @@ importers:
       '@libp2p/peer-id':
         specifier: 6.0.20
         version: 6.0.20
+      '@libp2p/pnet':
+        specifier: 3.0.27
+        version: 3.0.27
       '@libp2p/tcp':
         specifier: 11.0.37
         version: 11.0.37
@@ -3303,6 +3307,9 @@ packages:
 
   '@libp2p/peer-store@12.0.39':
     resolution: {integrity: sha512-jDMWSavHyntZ7HkfZ1gf5NgT1Zgn6muA2XAv7uyIaFzeRuZ9aGxJ9pjkpEqgihGopo4aSzxTwaKA6vxK7ha4fQ==}
+
+  '@libp2p/pnet@3.0.27':
+    resolution: {integrity: sha512-69ObuUDvIriPZ8hfX46z/7tFZrQ8YsjVSHZrCDp29nHKWYISLbyqwdI1tz4sJtw5TeZKIQY0pZ0gb0vEfpJ7zg==}
 
   '@libp2p/tcp@11.0.37':
     resolution: {integrity: sha512-ga1e3X2c6faJLGWtds2NpprS/M2QL7QwfCwr7Tz+HxfGXh0YGMeologQvLvG0h+RojRe4KGPk7Kn0Iz8z9GY6Q==}
@@ -6190,6 +6197,9 @@ packages:
       utf-8-validate:
         optional: true
 
+  xsalsa20@1.2.0:
+    resolution: {integrity: sha512-FIr/DEeoHfj7ftfylnoFt3rAIRoWXpx2AoDfrT2qD2wtp7Dp+COajvs/Icb7uHqRW9m60f5iXZwdsJJO3kvb7w==}
+
   y18n@5.0.8:
     resolution: {integrity: sha512-0pfFzegeDWJHJIAmTLRP2DwHjdF5s7jo9tuztdQxAhINCdvS+3nGINqPd00AphqJR/0LhANUS6/+7SCb98YOfA==}
     engines: {node: '>=10'}
@@ -7005,6 +7015,14 @@ snapshots:
       protons-runtime: 7.1.2
       uint8arraylist: 3.0.2
       uint8arrays: 6.1.1
+
+  '@libp2p/pnet@3.0.27':
+    dependencies:
+      '@libp2p/interface': 3.5.0
+      '@libp2p/utils': 7.4.9
+      uint8arraylist: 3.0.2
+      uint8arrays: 6.1.1
+      xsalsa20: 1.2.0(patch_hash=14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c)
 
   '@libp2p/tcp@11.0.37':
     dependencies:
@@ -9978,6 +9996,8 @@ snapshots:
   wrappy@1.0.2: {}
 
   ws@8.23.4: {}
+
+  xsalsa20@1.2.0(patch_hash=14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c): {}
 
   y18n@5.0.8: {}
 

@@ -51,3 +51,6 @@ patchedDependencies:
   # Replaces a stream that closed while it was being opened, as when two peers dial each other at once. As published, it keeps that
   # stream, and never sends to the peer again.
   "@libp2p/gossipsub@17.2.9": patches/@libp2p__gossipsub@17.2.9.patch
+  # The cipher of @libp2p/pnet. Keeps each stream's state out of the WebAssembly memory, which then never grows. As published, about
+  # 5,000 connections or a few large writes exhaust that memory, and all connections fail from then on.
+  xsalsa20@1.2.0: patches/xsalsa20@1.2.0.patch

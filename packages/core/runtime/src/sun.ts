@@ -1,10 +1,6 @@
-// Sunrise and sunset, from the Astronomical Almanac's low-precision formulas for the sun, which are good to 0.01°.
+// Sunrise and sunset for a date in a time zone.
+import { getTimes, type SunTimes as SolarDay } from "suncalc";
 import { instantOf, wallClockText } from "./time-zone.ts";
-
-const DAY_MS = 86_400_000;
-const J2000_MS = Date.UTC(2000, 0, 1, 12);
-/** The altitude of the sun's centre when its upper edge is on the horizon, with standard refraction. */
-const HORIZON_DEGREES = -0.833;
 
 /** In degrees. North and east are positive. */
 interface Coordinates {
@@ -22,10 +18,6 @@ export interface SunTimes {
   readonly stays: "up" | "down" | undefined;
 }
 
-const sin = (degrees: number) => Math.sin((degrees * Math.PI) / 180);
-const cos = (degrees: number) => Math.cos((degrees * Math.PI) / 180);
-const toDegrees = (radians: number) => (radians * 180) / Math.PI;
-
 /**
  * Sunrise and sunset at sea level.
  *
@@ -33,18 +25,9 @@ const toDegrees = (radians: number) => (radians * 180) / Math.PI;
  * @throws RangeError for an unknown zone
  */
 export function sunTimes(date: string, location: Coordinates, timeZone: string): SunTimes {
-  const noonMs = solarNoonMs(date, location, timeZone);
-  if (!isSunUp(noonMs, location)) return { sunriseMs: undefined, sunsetMs: undefined, stays: "down" };
-  const sunriseMs = crossingMs(noonMs, noonMs - DAY_MS / 2, location);
-  const sunsetMs = crossingMs(noonMs, noonMs + DAY_MS / 2, location);
-  return { sunriseMs, sunsetMs, stays: sunriseMs === undefined || sunsetMs === undefined ? "up" : undefined };
-}
-
-/** Whether the sun is above the horizon at a Unix time in ms. */
-function isSunUp(timeMs: number, { latitude, longitude }: Coordinates): boolean {
-  const { declination, hourAngle } = sunPosition(timeMs, longitude);
-  const sinAltitude = sin(latitude) * sin(declination) + cos(latitude) * cos(declination) * cos(hourAngle);
-  return sinAltitude > sin(HORIZON_DEGREES);
+  const { alwaysDown, sunrise, sunset } = solarDay(date, location, timeZone);
+  const stays = alwaysDown ? "down" : sunrise === null || sunset === null ? "up" : undefined;
+  return { sunriseMs: wholeSecondsMs(sunrise), sunsetMs: wholeSecondsMs(sunset), stays };
 }
 
 /** A sentence with the sunrise and sunset of the day that contains a Unix time in ms. @throws RangeError for an unknown zone */
@@ -59,7 +42,7 @@ export function sunText(nowMs: number, location: Coordinates, timeZone: string):
 /** How much later than 12:00 the sun is highest, in ms, on the day of a Unix time. @throws RangeError for an unknown zone */
 export function solarNoonDelayMs(nowMs: number, location: Coordinates, timeZone: string): number {
   const date = dateAt(nowMs, timeZone);
-  return solarNoonMs(date, location, timeZone) - clockNoonMs(date, timeZone);
+  return solarDay(date, location, timeZone).solarNoon.getTime() - clockNoonMs(date, timeZone);
 }
 
 function dateAt(timeMs: number, timeZone: string): string {
@@ -71,33 +54,10 @@ function clockNoonMs(date: string, timeZone: string): number {
 }
 
 /** Starting from noon on the zone's clocks gives the right day on both sides of the date line. */
-function solarNoonMs(date: string, { longitude }: Coordinates, timeZone: string): number {
-  const startMs = clockNoonMs(date, timeZone);
-  return startMs - (sunPosition(startMs, longitude).hourAngle / 360) * DAY_MS;
+function solarDay(date: string, { latitude, longitude }: Coordinates, timeZone: string): SolarDay {
+  return getTimes(new Date(clockNoonMs(date, timeZone)), latitude, longitude);
 }
 
-/** Finds by bisection when the sun crosses the horizon. @returns undefined if it is still up at midnight */
-function crossingMs(noonMs: number, midnightMs: number, location: Coordinates): number | undefined {
-  if (isSunUp(midnightMs, location)) return undefined;
-  let [upMs, downMs] = [noonMs, midnightMs];
-  while (Math.abs(upMs - downMs) > 500) {
-    const middleMs = (upMs + downMs) / 2;
-    if (isSunUp(middleMs, location)) upMs = middleMs;
-    else downMs = middleMs;
-  }
-  return Math.round(upMs / 1_000) * 1_000;
-}
-
-/** In degrees. The hour angle is from -180 to 180, and 0 at solar noon. */
-function sunPosition(timeMs: number, longitude: number): { declination: number; hourAngle: number } {
-  const days = (timeMs - J2000_MS) / DAY_MS;
-  const anomaly = 357.528 + 0.9856003 * days;
-  const ecliptic = 280.46 + 0.9856474 * days + 1.915 * sin(anomaly) + 0.02 * sin(2 * anomaly);
-  const obliquity = 23.439 - 0.0000004 * days;
-  const rightAscension = toDegrees(Math.atan2(cos(obliquity) * sin(ecliptic), cos(ecliptic)));
-  const angle = 280.46061837 + 360.98564736629 * days + longitude - rightAscension;
-  return {
-    declination: toDegrees(Math.asin(sin(obliquity) * sin(ecliptic))),
-    hourAngle: angle - 360 * Math.round(angle / 360),
-  };
+function wholeSecondsMs(time: Date | null): number | undefined {
+  return time === null ? undefined : Math.round(time.getTime() / 1_000) * 1_000;
 }

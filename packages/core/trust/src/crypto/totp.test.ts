@@ -43,7 +43,7 @@ describe("TOTP", () => {
 
   it("escapes the names in the link, with one colon and no plus sign for a space", () => {
     expect(otpauthUri(SECRET, { issuer: "Küche & Hof:2", account: "ada+x@y" })).toBe(
-      `otpauth://totp/K%C3%BCche%20%26%20Hof%202:ada%2Bx%40y?secret=${SECRET}&issuer=K%C3%BCche%20%26%20Hof%202`,
+      `otpauth://totp/K%C3%BCche%20%26%20Hof%202:ada%2Bx%40y?issuer=K%C3%BCche%20%26%20Hof%202&secret=${SECRET}&algorithm=SHA1&digits=6&period=30`,
     );
   });
 

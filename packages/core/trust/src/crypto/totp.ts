@@ -1,14 +1,12 @@
 // Time-based one-time passwords (RFC 6238) with SHA-1, six digits and 30 s, the only parameters that every app supports.
-import { createHmac, randomBytes } from "node:crypto";
-import { base32 } from "@scure/base";
+import { createHmac } from "node:crypto";
+import { HOTP, Secret, TOTP } from "otpauth";
 import { RECOVERY_CODES } from "../statements/statements.ts";
 import { grouped, normaliseCrockford, randomCrockford } from "./codes.ts";
 import { toBase64Url, utf8 } from "./encoding.ts";
-import { equalBytes } from "./password.ts";
 import { deriveKey, seal, unseal } from "./symmetric.ts";
 
-export const STEP_MS = 30_000;
-const DIGITS = 6;
+export const STEP_MS = TOTP.defaults.period * 1_000;
 /** The length that RFC 4226 section 4 recommends. */
 const SECRET_BYTES = 20;
 /** 60 bits, which cannot be guessed at the rate of password checks. */
@@ -17,21 +15,17 @@ const RECOVERY_HASH_BYTES = 16;
 
 /** @returns a random secret in base32, as apps expect it */
 export function newTotpSecret(): string {
-  return base32.encode(randomBytes(SECRET_BYTES));
+  return new Secret({ size: SECRET_BYTES }).base32;
 }
 
 /** The number of the 30-second step that a Unix time in ms falls into. */
 export function stepAt(timeMs: number): number {
-  return Math.floor(timeMs / STEP_MS);
+  return TOTP.counter({ timestamp: timeMs });
 }
 
 /** The code of a step (RFC 4226 section 5.3). @param secret in upper-case base32 */
 export function totpCode(secret: string, step: number): string {
-  const counter = Buffer.alloc(8);
-  counter.writeBigUInt64BE(BigInt(step));
-  const mac = createHmac("sha1", base32.decode(secret)).update(counter).digest();
-  const value = mac.readUInt32BE(mac.readUInt8(mac.length - 1) & 0xf) & 0x7fff_ffff;
-  return String(value % 10 ** DIGITS).padStart(DIGITS, "0");
+  return HOTP.generate({ secret, counter: step });
 }
 
 /**
@@ -42,19 +36,20 @@ export function totpCode(secret: string, step: number): string {
  */
 export function matchingStep(secret: string, code: string, timesMs: readonly number[]): number | undefined {
   const steps = timesMs.map(stepAt).flatMap((step) => [step - 1, step, step + 1]);
-  const matching = steps.filter((step) => equalBytes(utf8(totpCode(secret, step)), utf8(code)));
+  const matching = steps.filter(
+    (step) => HOTP.validate({ token: code, secret, counter: step, window: 0 }) !== null,
+  );
   return matching.length === 0 ? undefined : Math.max(...matching);
 }
 
-/** The link that apps read from a QR code. The issuer appears twice, because some apps read only one of the two. */
+/** The link that apps read from a QR code. */
 export function otpauthUri(
   secret: string,
   names: { readonly issuer: string; readonly account: string },
 ): string {
-  // A colon separates the names even if it is escaped. Not `URLSearchParams`, whose `+` for a space some apps show as it is.
-  const escaped = (name: string) => encodeURIComponent(name.replaceAll(":", " "));
-  const issuer = escaped(names.issuer);
-  return `otpauth://totp/${issuer}:${escaped(names.account)}?secret=${secret}&issuer=${issuer}`;
+  // A colon separates the names even if it is escaped.
+  const [issuer, label] = [names.issuer.replaceAll(":", " "), names.account.replaceAll(":", " ")];
+  return new TOTP({ secret, issuer, label }).toString();
 }
 
 export interface TypedCode {
@@ -67,7 +62,7 @@ export interface TypedCode {
 export function parseCode(typed: string): TypedCode | undefined {
   // NFKC turns full-width digits into ASCII, and text copied from a page may have invisible format characters.
   const text = normaliseCrockford(typed.normalize("NFKC").replaceAll(/[\p{Cf}\u2212]/gu, ""));
-  if (text.length === DIGITS && /^\d+$/.test(text)) return { kind: "totp", text };
+  if (text.length === TOTP.defaults.digits && /^\d+$/.test(text)) return { kind: "totp", text };
   return text.length === RECOVERY_DIGITS && /^[0-9A-Z]+$/.test(text) ? { kind: "recovery", text } : undefined;
 }
 

@@ -30,6 +30,7 @@ export {
   hasUsableAddress,
   isLoopback,
   lastingInterfaces,
+  networksOverlap,
   normalIp,
   plainAddress,
   senderOf,

@@ -3,6 +3,7 @@ import {
   containerAddresses,
   dockerAddresses,
   hasUsableAddress,
+  networksOverlap,
   plainAddress,
   senderOf,
   transientAddressesIn,
@@ -17,6 +18,9 @@ describe("plainAddress", () => {
     ["::ffff:c0a8:107", "192.168.1.7"],
     ["fe80::1%eth0", "fe80::1"],
     ["::1", "::1"],
+    ["::127.0.0.1", "::127.0.0.1"],
+    ["0x7f.1", "0x7f.1"],
+    ["fe80::1%br-0.1", "fe80::1"],
     ["", ""],
     ["no address", "no address"],
   ])("converts %j to %j", (address, plain) => {
@@ -41,6 +45,21 @@ describe("senderOf", () => {
   it("treats an IPv4 address and its IPv6-mapped form as one sender", () => {
     expect(senderOf("::ffff:10.0.0.1")).toBe(senderOf("10.0.0.1"));
     expect(senderOf("10.0.0.1")).not.toBe(senderOf("10.0.0.2"));
+  });
+});
+
+describe("networksOverlap", () => {
+  it.each([
+    ["10.42.0.0/16", "10.42.7.9/24", true],
+    ["10.42.0.0/16", "10.0.0.0/8", true],
+    ["10.42.0.0/16", "10.43.0.0/16", false],
+    ["10.42.0.0/16", "10.42.255.255", true],
+    ["fd00::/8", "fd7a::1", true],
+    ["0.0.0.0/0", "fd7a::1", false],
+    ["0.0.0.0/0", "door.local", false],
+    ["127.0.0.0/8", "127.1", false],
+  ])("compares %s with %s: %s", (one, other, expected) => {
+    expect([networksOverlap(one, other), networksOverlap(other, one)]).toEqual([expected, expected]);
   });
 });
 

@@ -1,6 +1,9 @@
 import { readFileSync } from "node:fs";
-import { isIPv4, isIPv6 } from "node:net";
+import { isIP, isIPv4, isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
+import ipaddr from "ipaddr.js";
+
+const TAILSCALE_PREFIX = "fd7a:115c:a1e0:";
 
 /**
  * Prepares an address for comparison: unwraps an IPv4-mapped IPv6 address (RFC 4291 section 2.5.5.2), and removes the
@@ -9,12 +12,8 @@ import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 export function plainAddress(address: string): string {
   const [withoutZone = ""] = address.split("%");
   if (!isIPv6(withoutZone)) return withoutZone;
-  const groups = ipv6Groups(withoutZone);
-  if (!groups.slice(0, 5).every((group) => group === 0) || groups[5] !== 0xffff) return withoutZone;
-  return groups
-    .slice(6)
-    .flatMap((group) => [group >> 8, group & 0xff])
-    .join(".");
+  const parsed = parseIpv6(withoutZone);
+  return parsed.isIPv4MappedAddress() ? parsed.toIPv4Address().toString() : withoutZone;
 }
 
 /** Formats an IPv6 address as in RFC 5952, and returns anything else unchanged. @param address without a zone */
@@ -39,22 +38,30 @@ export function urlHost(host: string): string {
 export function senderOf(address: string): string {
   const plain = plainAddress(address);
   if (!isIPv6(plain)) return plain.slice(0, 64);
-  const groups = ipv6Groups(plain);
-  const hex = groups.map((group) => group.toString(16));
-  const isLinkLocal = ((groups[0] ?? 0) & 0xffc0) === 0xfe80;
-  const isTailscale = hex.slice(0, 3).join(":") === "fd7a:115c:a1e0";
-  return isLinkLocal || isTailscale ? hex.join(":") : `${hex.slice(0, 4).join(":")}::/64`;
+  const parsed = parseIpv6(plain);
+  const full = parsed.toNormalizedString();
+  if (parsed.range() === "linkLocal" || full.startsWith(TAILSCALE_PREFIX)) return full;
+  return `${full.split(":", 4).join(":")}::/64`;
 }
 
-/** @param address a valid IPv6 address. @returns its eight groups of 16 bits */
-function ipv6Groups(address: string): number[] {
-  // URL normalises the address, with an IPv4 tail turned into groups (WHATWG URL, IPv6 serializer).
-  const [head = "", tail] = normalIp(address).split("::");
-  const parse = (part: string | undefined) =>
-    part === undefined || part === "" ? [] : part.split(":").map((group) => Number.parseInt(group, 16));
-  const before = parse(head);
-  const after = parse(tail);
-  return [...before, ...Array<number>(8 - before.length - after.length).fill(0), ...after];
+/** Whether two networks in CIDR notation have an address in common. Takes single addresses too. False for any other text. */
+export function networksOverlap(one: string, other: string): boolean {
+  const [a, b] = [parseNetwork(one), parseNetwork(other)];
+  if (a === undefined || a[0].kind() !== b?.[0].kind()) return false;
+  return a[0].match(b[0], Math.min(a[1], b[1]));
+}
+
+/** `isIP` decides what an address is, because ipaddr.js also takes forms such as `127.1` and `0x7f000001`. */
+function parseNetwork(text: string): [ipaddr.IPv4 | ipaddr.IPv6, number] | undefined {
+  const [address = "", prefixLength] = text.split("/");
+  if (isIP(address) === 0 || !ipaddr.isValid(address)) return undefined;
+  const bits = isIPv4(address) ? 32 : 128;
+  return [ipaddr.parse(address), Math.min(bits, Number(prefixLength ?? bits))];
+}
+
+/** Normalised first, because ipaddr.js would take `::127.0.0.1` for the IPv4-mapped `::ffff:127.0.0.1`. */
+function parseIpv6(address: string): ipaddr.IPv6 {
+  return ipaddr.IPv6.parse(normalIp(address));
 }
 
 /** A line for each address: 32 hexadecimal digits, index, prefix length, scope, flags, interface. */
@@ -129,8 +136,8 @@ export function transientAddressesIn(list: string): ReadonlySet<string> {
   const addresses = list.split("\n").flatMap((line) => {
     const [digits = "", , , , flags = ""] = line.trim().split(/\s+/);
     if ((Number.parseInt(flags, 16) & PASSING_FLAGS) === 0) return [];
-    const groups = digits.match(/[0-9a-f]{4}/gi) ?? [];
-    return groups.length === 8 ? [new URL(`http://[${groups.join(":")}]`).hostname.slice(1, -1)] : [];
+    const bytes = [...Buffer.from(digits, "hex")];
+    return bytes.length === 16 ? [ipaddr.fromByteArray(bytes).toString()] : [];
   });
   return new Set(addresses);
 }

@@ -1,6 +1,7 @@
 import type { NetworkInterfaceInfo } from "node:os";
-import { tunnelAddresses } from "@pi-controller/runtime";
+import { networksOverlap, tunnelAddresses } from "@pi-controller/runtime";
 import { MeshError, mainSiteOf } from "@pi-controller/schema";
+import ipaddr from "ipaddr.js";
 import type { SharedAddress } from "./root/schemas.ts";
 
 /** An IPv4 network that this machine is attached to. */
@@ -37,12 +38,13 @@ export function siteOfAddress(chosen: string, sites: readonly string[]): string 
 
 /** Finds the network in which `address` is a valid host address. */
 export function networkWith(address: string, networks: readonly OwnNetwork[]): OwnNetwork | undefined {
-  return networks.find(({ cidr }) => {
-    const size = 2 ** (32 - bitsOf(cidr));
-    const place = numberOf(address) - Math.floor(numberOf(cidr) / size) * size;
-    // The first address names the network, and the last is its broadcast address (RFC 919).
-    return place > 0 && place < size - 1;
-  });
+  // The first address names the network, and the last is its broadcast address (RFC 919).
+  return networks.find(
+    ({ cidr }) =>
+      networksOverlap(cidr, address) &&
+      address !== ipaddr.IPv4.networkAddressFromCIDR(cidr).toString() &&
+      address !== ipaddr.IPv4.broadcastAddressFromCIDR(cidr).toString(),
+  );
 }
 
 /** @throws MeshError INVALID_ARGUMENT if the address is not a host address in one of this node's networks */
@@ -65,19 +67,13 @@ export function invalidAddress(message: string): MeshError {
 
 /** Every node derives the same VRRP router id. Unrelated machines are told apart by their addresses, not by this id. */
 export function routerIdOf(address: string): SharedAddress["routerId"] {
-  return (numberOf(address) % 255) + 1;
+  return (Buffer.from(ipaddr.IPv4.parse(address).octets).readUInt32BE() % 255) + 1;
 }
 
 function bitsOf(cidr: string): number {
   return Number(cidr.split("/")[1]);
 }
 
-function numberOf(address: string): number {
-  return (address.split("/")[0] ?? "").split(".").reduce((sum, byte) => sum * 256 + Number(byte), 0);
-}
-
 function textOf(cidr: string): string {
-  const size = 2 ** (32 - bitsOf(cidr));
-  const first = Math.floor(numberOf(cidr) / size) * size;
-  return `${[24, 16, 8, 0].map((shift) => Math.floor(first / 2 ** shift) % 256).join(".")}/${bitsOf(cidr)}`;
+  return `${ipaddr.IPv4.networkAddressFromCIDR(cidr).toString()}/${bitsOf(cidr)}`;
 }

@@ -1,23 +1,24 @@
 import type { NetworkInterfaceInfo } from "node:os";
+import { networksOverlap } from "@pi-controller/runtime";
 import { fieldError, type MeshError } from "@pi-controller/schema";
+import ipaddr from "ipaddr.js";
 
 /** The size of most home networks, which takes a few seconds to scan. */
 const LONGEST_PREFIX_BITS = 24;
 /** RFC 1918. */
-const privateNetworks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"].map(networkOf);
-
-interface Network {
-  readonly first: number;
-  readonly last: number;
-}
+const PRIVATE_NETWORKS = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
 
 /** @returns this machine's private IPv4 networks, such as `192.168.1.0/24` */
 export function privateRanges(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): string[] {
   const own = Object.values(interfaces).flatMap((infos = []) =>
     infos.flatMap(({ cidr, family, internal }) => (family === "IPv4" && !internal && cidr ? [cidr] : [])),
   );
-  const ranges = own.filter((cidr) => privateNetworks.some((network) => contains(network, networkOf(cidr))));
-  return [...new Set(ranges.map((cidr) => `${textOf(networkOf(cidr).first)}/${cidr.split("/")[1]}`))];
+  const ranges = own.filter((cidr) => PRIVATE_NETWORKS.some((network) => contains(network, cidr)));
+  return [
+    ...new Set(
+      ranges.map((cidr) => `${ipaddr.IPv4.networkAddressFromCIDR(cidr).toString()}/${bitsOf(cidr)}`),
+    ),
+  ];
 }
 
 /**
@@ -28,29 +29,28 @@ export function privateRanges(interfaces: NodeJS.Dict<NetworkInterfaceInfo[]>): 
  * @throws MeshError INVALID_ARGUMENT if the range is too large, or outside this machine's networks
  */
 export function addressesIn(range: string, own: readonly string[]): string[] {
-  const network = networkOf(range);
-  const bits = Number(range.split("/")[1]);
+  const bits = bitsOf(range);
   if (bits < LONGEST_PREFIX_BITS) throw invalid("must have at most 256 addresses, such as 192.168.1.0/24");
-  if (!own.some((each) => contains(networkOf(each), network))) {
+  if (!own.some((each) => contains(each, range))) {
     const known = own.length === 0 ? "none" : own.join(", ");
     throw invalid(`must be within one of this node's private networks: ${known}`);
   }
-  const all = Array.from({ length: network.last - network.first + 1 }, (_, index) => network.first + index);
+  const { octets } = ipaddr.IPv4.networkAddressFromCIDR(range);
+  // In a range of this size, only the last octet varies.
+  const all = Array.from({ length: 2 ** (32 - bits) }, (_, index) =>
+    octets.map((octet, place) => (place === 3 ? octet + index : octet)).join("."),
+  );
   // The first address names the network and the last is for broadcast (RFC 919), except in a /31 or /32 (RFC 3021).
-  return (bits < 31 ? all.slice(1, -1) : all).map(textOf);
+  return bits < 31 ? all.slice(1, -1) : all;
 }
 
-function networkOf(range: string): Network {
-  const [address = "", bits = ""] = range.split("/");
-  const size = 2 ** (32 - Number(bits));
-  const number = address.split(".").reduce((sum, byte) => sum * 256 + Number(byte), 0);
-  const first = Math.floor(number / size) * size;
-  return { first, last: first + size - 1 };
+function contains(outer: string, inner: string): boolean {
+  return bitsOf(outer) <= bitsOf(inner) && networksOverlap(outer, inner);
 }
 
-const contains = (outer: Network, inner: Network) => outer.first <= inner.first && inner.last <= outer.last;
-
-const textOf = (address: number) => [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".");
+function bitsOf(cidr: string): number {
+  return Number(cidr.split("/")[1]);
+}
 
 function invalid(message: string): MeshError {
   return fieldError("Invalid request: range", "range", message);

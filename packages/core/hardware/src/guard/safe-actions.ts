@@ -1,6 +1,7 @@
 // Translates safe states into system calls for the guard. README.md describes the notation.
 // Sources: Linux, include/uapi/linux/i2c-dev.h, i2c.h and spi/spidev.h, for 64-bit little-endian machines.
 import { isIPv4 } from "node:net";
+import ipaddr from "ipaddr.js";
 import { driveOf, MCP_REGISTERS, requestNameOf } from "../expanders/expander-driver.ts";
 import { calls, encodeLineDrive } from "../gpio/gpiod/uapi.ts";
 import type { I2cOperation } from "../schemas/bus.ts";
@@ -102,17 +103,8 @@ function socketAddress(ip: string, port: number): Buffer {
   const address = Buffer.alloc(isIPv4(ip) ? 16 : 28);
   address.writeUInt16LE(isIPv4(ip) ? AF_INET : AF_INET6, 0);
   address.writeUInt16BE(port, 2);
-  if (isIPv4(ip)) {
-    address.set(ip.split(".").map(Number), 4);
-    return address;
-  }
-  const [head = "", tail = ""] = ip.split("::").map((part) =>
-    part
-      .split(":")
-      .map((group) => group.padStart(4, "0"))
-      .join(""),
-  );
-  address.write(head + tail.padStart(32 - head.length, "0"), 8, "hex");
+  const [withoutZone = ""] = ip.split("%");
+  address.set(ipaddr.parse(withoutZone).toByteArray(), isIPv4(ip) ? 4 : 8);
   return address;
 }
 

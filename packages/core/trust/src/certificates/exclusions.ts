@@ -2,6 +2,7 @@
 // only the root's entry that contains it, and a CA's addresses are added to the root's. Excluded subtrees do accumulate, so each
 // CA also excludes everything that the root permits and the CA does not use.
 import { normalIp } from "@pi-controller/runtime";
+import ipaddr from "ipaddr.js";
 import { type CertificateNames, withLoopback } from "./certificate-names.ts";
 import { privateNetworks } from "./request-review.ts";
 import { unusedDomains } from "./root-constraints.ts";
@@ -79,24 +80,11 @@ function bytesOf({ bits }: Network): number {
 function parseNetwork(text: string): Network {
   const [address = "", prefix] = text.split("/");
   const bits = address.includes(":") ? 128 : 32;
-  const hex = bits === 32 ? Buffer.from(address.split(".").map(Number)).toString("hex") : ipv6Hex(address);
-  return { bits, first: BigInt(`0x${hex}`), prefix: Number(prefix ?? bits) };
-}
-
-function ipv6Hex(address: string): string {
-  const [head = "", tail = ""] = normalIp(address)
-    .split("::")
-    .map((part) =>
-      part
-        .split(":")
-        .map((group) => group.padStart(4, "0"))
-        .join(""),
-    );
-  return head + tail.padStart(32 - head.length, "0");
+  const bytes = Buffer.from(ipaddr.parse(normalIp(address)).toByteArray());
+  return { bits, first: BigInt(`0x${bytes.toString("hex")}`), prefix: Number(prefix ?? bits) };
 }
 
 function formatNetwork({ bits, first, prefix }: Network): string {
-  const hex = first.toString(16).padStart(bits / 4, "0");
-  const address = bits === 32 ? Buffer.from(hex, "hex").join(".") : hex.replaceAll(/.{4}(?=.)/g, "$&:");
-  return `${address}/${prefix}`;
+  const bytes = Buffer.from(first.toString(16).padStart(bits / 4, "0"), "hex");
+  return `${ipaddr.fromByteArray([...bytes]).toNormalizedString()}/${prefix}`;
 }

@@ -1,5 +1,5 @@
 // Node's parser does not report name constraints, and the ASN.1 library is too large to load at every start.
-import { normalIp } from "@pi-controller/runtime";
+import ipaddr from "ipaddr.js";
 
 interface Element {
   readonly tag: number;
@@ -34,9 +34,8 @@ export function permittedAddresses(der: Buffer): string[] {
 /** @param bytes an address, followed by its mask */
 function singleAddress(bytes: Buffer): string[] {
   const [address, mask] = [bytes.subarray(0, bytes.length / 2), bytes.subarray(bytes.length / 2)];
-  if (mask.some((byte) => byte !== 0xff)) return [];
-  if (bytes.length === 8) return [address.join(".")];
-  return bytes.length === 32 ? [normalIp(address.toString("hex").replaceAll(/.{4}(?=.)/g, "$&:"))] : [];
+  const isSingle = [4, 16].includes(bytes.length / 2) && mask.every((byte) => byte === 0xff);
+  return isSingle ? [ipaddr.fromByteArray([...address]).toString()] : [];
 }
 
 function childrenOf(parent: Pick<Element, "content"> | undefined): Element[] {

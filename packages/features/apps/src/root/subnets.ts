@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { isIPv4 } from "node:net";
 import { type RootAccess, runChecked } from "@pi-controller/hosts";
+import { networksOverlap } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 
 /** The first two bytes of each /16. Many apps trust 172.16.0.0/12 as the range of their proxy, so that comes first. */
@@ -45,24 +46,10 @@ export function chooseSubnet(network: string, taken: readonly string[]): string 
       { length: SUBNETS_IN_POOL },
       (_, index) => `${pool}.${(start + index) % SUBNETS_IN_POOL}.0/24`,
     ),
-  ).find((candidate) => !taken.some((other) => overlaps(candidate, other)));
+  ).find((candidate) => !taken.some((other) => networksOverlap(candidate, other)));
   if (subnet !== undefined) return subnet;
   throw new MeshError(
     "RESOURCE_EXHAUSTED",
     `No subnet is free for network ${network}. Set one in the Compose file`,
   );
-}
-
-function overlaps(one: string, other: string): boolean {
-  const [a, b] = [parse(one), parse(other)];
-  const size = 2 ** (32 - Math.min(a.prefixLength, b.prefixLength));
-  return Math.floor(a.address / size) === Math.floor(b.address / size);
-}
-
-function parse(subnet: string): { readonly address: number; readonly prefixLength: number } {
-  const [address = "", prefixLength = "32"] = subnet.split("/");
-  return {
-    address: address.split(".").reduce((sum, byte) => sum * 256 + Number(byte), 0),
-    prefixLength: Number(prefixLength),
-  };
 }

@@ -1,4 +1,5 @@
 import type { HostFacts } from "@pi-controller/hosts";
+import { networksOverlap } from "@pi-controller/runtime";
 import type { NodeFinding } from "../contract/index.ts";
 
 /** The address ranges inside a cluster, in CIDR notation. */
@@ -66,9 +67,9 @@ export function rangeFindings(
   { use, nodeAddress }: { readonly use: RangeUse; readonly nodeAddress: string | undefined },
 ): readonly NodeFinding[] {
   return RANGE_NAMES.flatMap(([key, name]): NodeFinding[] => {
-    const subnet = subnetsOf(facts).find(({ cidr }) => overlaps(ranges[key], cidr));
+    const subnet = subnetsOf(facts).find(({ cidr }) => networksOverlap(ranges[key], cidr));
     if (subnet === undefined) return [];
-    const holdsNode = nodeAddress !== undefined && overlaps(ranges[key], `${nodeAddress}/32`);
+    const holdsNode = nodeAddress !== undefined && networksOverlap(ranges[key], nodeAddress);
     return [
       {
         kind: use === "restore" && !holdsNode ? "warning" : "problem",
@@ -88,9 +89,9 @@ export function unusableRangeFindings(ranges: AddressRanges): readonly NodeFindi
   const messages = RANGE_NAMES.filter(([key]) => !isFreeOf(ranges[key], RESERVED)).map(
     ([key, name]) => `The ${name} range ${ranges[key]} contains reserved addresses`,
   );
-  if (prefixOf(podCidr).length > NODE_PREFIX_LENGTH)
+  if (Number(podCidr.split("/")[1]) > NODE_PREFIX_LENGTH)
     messages.push(`The pod range ${podCidr} is smaller than the /${NODE_PREFIX_LENGTH} that each node needs`);
-  if (overlaps(podCidr, serviceCidr))
+  if (networksOverlap(podCidr, serviceCidr))
     messages.push(`The pod range ${podCidr} overlaps the service range ${serviceCidr}`);
   const advice =
     "Set network.podCidr and network.serviceCidr to separate private /16 ranges, or leave both out.";
@@ -107,18 +108,5 @@ function subnetsOf({
 }
 
 function isFreeOf(range: string, taken: readonly string[]): boolean {
-  return !taken.some((cidr) => overlaps(range, cidr));
-}
-
-/** Two CIDR ranges overlap exactly if they agree on the shorter prefix. */
-export function overlaps(one: string, other: string): boolean {
-  const [a, b] = [prefixOf(one), prefixOf(other)];
-  return a.startsWith(b) || b.startsWith(a);
-}
-
-/** @returns the network bits of an IPv4 range, as a string of 0 and 1 */
-function prefixOf(cidr: string): string {
-  const [address = "", length] = cidr.split("/");
-  const bits = address.split(".").map((octet) => Number(octet).toString(2).padStart(8, "0"));
-  return bits.join("").slice(0, Number(length));
+  return !taken.some((cidr) => networksOverlap(range, cidr));
 }

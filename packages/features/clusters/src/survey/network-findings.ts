@@ -1,6 +1,6 @@
 import type { HostFacts } from "@pi-controller/hosts";
+import { networksOverlap } from "@pi-controller/runtime";
 import type { NodeFinding, PlannedNode } from "../contract/index.ts";
-import { overlaps } from "./address-ranges.ts";
 import { type AddressChoice, type NodeAddress, nodeAddress } from "./node-address.ts";
 
 export interface NetworkIntention extends Pick<AddressChoice, "interface"> {
@@ -76,8 +76,7 @@ function subnetFindings(
 ): NodeFinding[] {
   const subnet = `${address}/${prefixLength}`;
   // A VPN's /32 says nothing about what it reaches.
-  if (serverAddress === undefined || prefixLength === 32 || overlaps(subnet, `${serverAddress}/32`))
-    return [];
+  if (serverAddress === undefined || prefixLength === 32 || networksOverlap(subnet, serverAddress)) return [];
   const message = `Its network ${subnet} does not contain the server's address ${serverAddress}`;
   return [
     { kind: "warning", message, advice: `Make sure that they can reach each other.${alternatives(others)}` },

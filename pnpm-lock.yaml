@@ -4,6 +4,9 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
+overrides:
+  y-leveldb>level: 10.0.0
+
 patchedDependencies:
   '@homebridge/ciao@1.4.2': 1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0
   '@libp2p/circuit-relay-v2@4.2.22': 6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237
@@ -11,6 +14,7 @@ patchedDependencies:
   '@libp2p/mdns@12.0.44': a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d
   retimeable-signal@1.0.1: 1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d
   xsalsa20@1.2.0: 14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c
+  y-leveldb@0.2.0: 0bffa92fc6ec31e66066431e441223e57916a7b8ccb4912337e60d2b567a33e7
 
 importers:
 
@@ -452,6 +456,9 @@ importers:
       classic-level:
         specifier: 3.0.0
         version: 3.0.0
+      y-leveldb:
+        specifier: 0.2.0
+        version: 0.2.0(patch_hash=0bffa92fc6ec31e66066431e441223e57916a7b8ccb4912337e60d2b567a33e7)(abstract-level@3.1.1)(yjs@13.6.33)
       yjs:
         specifier: 13.6.33
         version: 13.6.33
@@ -4358,6 +4365,9 @@ packages:
   broker-factory@3.1.16:
     resolution: {integrity: sha512-Zh4KL+7jykwXi9j9JB4v2l8GZlYZuiUvyHVQFseP1m0yYXVUws9b3d2n6ky4KdPZubG6a7tnrE6LCQRr78jrcw==}
 
+  browser-level@3.0.0:
+    resolution: {integrity: sha512-kGXtLh29jMwqKaskz5xeDLtCtN1KBz/DbQSqmvH7QdJiyGRC7RAM8PPg6gvUiNMa+wVnaxS9eSmEtP/f5ajOVw==}
+
   buffer-from@1.1.2:
     resolution: {integrity: sha512-E+XQCRwSbaaiChtv6k6Dwgc+bx+Bs6vuKJHHl5kox/BaKbhiXzqQOwK4cO22yElGp2OCmjwVhT3HmxgyPGnJfQ==}
 
@@ -5067,6 +5077,15 @@ packages:
   koffi@3.5.1:
     resolution: {integrity: sha512-pCmXjnf0KQWd0b6mUwQiN0Rgf5DBqKiCDHa/zxNDFuQIOTg42GZPSXNohER/kvwZNFKxLXmFZz4Frv74VsYOkg==}
 
+  level-read-stream@2.0.0:
+    resolution: {integrity: sha512-9TQl3pThIoFMrA2PWwoM1D/fkQgy/ynmA4vmg+EA3oxOxp+DlIKJT5glvGg37m9HL7/MKZTWn2iYfM4kYOy1Ig==}
+    engines: {node: '>=18'}
+    peerDependencies:
+      abstract-level: '>=2.0.0'
+    peerDependenciesMeta:
+      abstract-level:
+        optional: true
+
   level-supports@6.2.0:
     resolution: {integrity: sha512-QNxVXP0IRnBmMsJIh+sb2kwNCYcKciQZJEt+L1hPCHrKNELllXhvrlClVHXBYZVT+a7aTSM6StgNXdAldoab3w==}
     engines: {node: '>=16'}
@@ -5074,6 +5093,10 @@ packages:
   level-transcoder@1.0.1:
     resolution: {integrity: sha512-t7bFwFtsQeD8cl8NIoQ2iwxA0CL/9IFw7/9gAjOonH0PWTTiRfY7Hq+Ejbsxh86tXobDQ6IOiddjNYIfOBs06w==}
     engines: {node: '>=12'}
+
+  level@10.0.0:
+    resolution: {integrity: sha512-aZJvdfRr/f0VBbSRF5C81FHON47ZsC2TkGxbBezXpGGXAUEL/s6+GP73nnhAYRSCIqUNsmJjfeOF4lzRDKbUig==}
+    engines: {node: '>=18'}
 
   lib0@0.2.121:
     resolution: {integrity: sha512-w86wgI9XTeaTaqkl7SRAKE18in8zsPsYXmAEZZddCNj2LiqPk8x76w8ukr6Y4SroVdPJ35Bq2JqG+rJW3GR+tQ==}
@@ -6199,6 +6222,11 @@ packages:
 
   xsalsa20@1.2.0:
     resolution: {integrity: sha512-FIr/DEeoHfj7ftfylnoFt3rAIRoWXpx2AoDfrT2qD2wtp7Dp+COajvs/Icb7uHqRW9m60f5iXZwdsJJO3kvb7w==}
+
+  y-leveldb@0.2.0:
+    resolution: {integrity: sha512-6aubkZQjJu70+mj/4XDQHJ45upbaONKROSCc7b/pcz7Qeb8ZQSxvmylqWZSzl4TrBGwVK+B8qRMcCIgxE2ESug==}
+    peerDependencies:
+      yjs: ^13.0.0
 
   y18n@5.0.8:
     resolution: {integrity: sha512-0pfFzegeDWJHJIAmTLRP2DwHjdF5s7jo9tuztdQxAhINCdvS+3nGINqPd00AphqJR/0LhANUS6/+7SCb98YOfA==}
@@ -8006,6 +8034,10 @@ snapshots:
       tslib: 2.9.1
       worker-factory: 7.0.51
 
+  browser-level@3.0.0:
+    dependencies:
+      abstract-level: 3.1.1
+
   buffer-from@1.1.2: {}
 
   buffer@6.0.3:
@@ -8755,12 +8787,24 @@ snapshots:
       '@koromix/koffi-win32-ia32': 3.5.1
       '@koromix/koffi-win32-x64': 3.5.1
 
+  level-read-stream@2.0.0(abstract-level@3.1.1):
+    dependencies:
+      readable-stream: 4.8.0
+    optionalDependencies:
+      abstract-level: 3.1.1
+
   level-supports@6.2.0: {}
 
   level-transcoder@1.0.1:
     dependencies:
       buffer: 6.0.3
       module-error: 1.0.2
+
+  level@10.0.0:
+    dependencies:
+      abstract-level: 3.1.1
+      browser-level: 3.0.0
+      classic-level: 3.0.0
 
   lib0@0.2.121:
     dependencies:
@@ -9998,6 +10042,15 @@ snapshots:
   ws@8.23.4: {}
 
   xsalsa20@1.2.0(patch_hash=14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c): {}
+
+  y-leveldb@0.2.0(patch_hash=0bffa92fc6ec31e66066431e441223e57916a7b8ccb4912337e60d2b567a33e7)(abstract-level@3.1.1)(yjs@13.6.33):
+    dependencies:
+      level: 10.0.0
+      level-read-stream: 2.0.0(abstract-level@3.1.1)
+      lib0: 0.2.121
+      yjs: 13.6.33
+    transitivePeerDependencies:
+      - abstract-level
 
   y18n@5.0.8: {}
 

@@ -34,6 +34,10 @@ allowBuilds:
   ssh2: false
   cpu-features: false
 
+overrides:
+  # This version uses the same classic-level as we do. Version 8 would bring a second LevelDB addon.
+  y-leveldb>level: 10.0.0
+
 # Changes to libraries, each with its reason. The lock file has their hashes.
 patchedDependencies:
   # Adds options for the socket and for the address filter. As published, it finds nobody without a default route, speaks only
@@ -54,3 +58,6 @@ patchedDependencies:
   # The cipher of @libp2p/pnet. Keeps each stream's state out of the WebAssembly memory, which then never grows. As published, about
   # 5,000 connections or a few large writes exhaust that memory, and all connections fail from then on.
   xsalsa20@1.2.0: patches/xsalsa20@1.2.0.patch
+  # Passes errors on, stores several updates of a document at once, and exports its types. As published, it prints an error and
+  # returns null, so a locked database looks empty, and a failed write looks successful.
+  y-leveldb@0.2.0: patches/y-leveldb@0.2.0.patch

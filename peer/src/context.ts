@@ -29,7 +29,7 @@ export interface Platform {
   readonly connectGuard: () => TestableGuard;
   readonly openNetwork: (
     ...args: Parameters<typeof libp2pNetwork>
-  ) => Pick<ReturnType<typeof libp2pNetwork>, "gossip" | "inventory" | "network">;
+  ) => Pick<ReturnType<typeof libp2pNetwork>, "circuits" | "gossip" | "inventory" | "network">;
 }
 
 /** Returns the dependencies that every component needs, with a logger that tags its lines with `name`. */

@@ -57,8 +57,8 @@ export interface MeshStateComponents
   readonly network: Network;
   /** The same without relays, if `network` has them. Failure detection asks other members by itself. */
   readonly directNetwork?: Network;
-  /** See `RelayingNetwork`. The connector keeps the connections that relayed requests use. */
-  readonly lastRelayedMs?: (peer: NodeId) => number;
+  /** See `RelayingNetwork`. The connector keeps the connections that circuits use. */
+  readonly carriesCircuit?: (peer: NodeId) => boolean;
   readonly gossip: Gossip;
   readonly gater: ConnectionGater;
   readonly addressBook: AddressBook;
@@ -131,7 +131,8 @@ export function createMeshState(
     { ...component("roster"), documents, members, membership, addressBook, metrics },
     { self },
   );
-  const use = connectionUse(network, component("connector").clock);
+  const { clock } = component("connector");
+  const use = connectionUse(network, clock);
   const connector: Connector = new Connector(
     {
       ...component("connector"),
@@ -140,7 +141,7 @@ export function createMeshState(
       addressBook,
       members: () => roster.peers(),
       observeMembers: (listener) => members.observe(listener),
-      lastUsedMs: (peer) => Math.max(use.lastUsedMs(peer), components.lastRelayedMs?.(peer) ?? -Infinity),
+      lastUsedMs: (peer) => (components.carriesCircuit?.(peer) ? clock.monotonic() : use.lastUsedMs(peer)),
       isBusy: () => membership.isBusy(),
       ...(discovery === undefined ? {} : { discovery }),
     },

@@ -262,7 +262,7 @@ export class MemberStage implements Stage {
         signer,
         network,
         directNetwork: network.direct,
-        lastRelayedMs: (peer) => network.lastRelayedMs(peer),
+        carriesCircuit: (peer) => network.carriesCircuit(peer),
         gossip,
         gater,
         addressBook,

@@ -56,6 +56,6 @@ export {
   RAW_BYTES,
   serveMethod,
 } from "./peer-method.ts";
-export type { RelayMembers } from "./relay/ports.ts";
+export type { Circuits, RelayMembers } from "./relay/ports.ts";
 export { RelayingNetwork } from "./relay/relaying-network.ts";
 export { isNotConnected, NotConnectedError } from "./request-calls.ts";

@@ -1,4 +1,5 @@
 import { networkInterfaces } from "node:os";
+import type { CircuitRelayService } from "@libp2p/circuit-relay-v2";
 import type { GossipSub } from "@libp2p/gossipsub";
 import type { Identify } from "@libp2p/identify";
 import type {
@@ -25,7 +26,8 @@ import { MeshError } from "@pi-controller/schema";
 import { createLibp2p } from "libp2p";
 import type { NetworkKeys } from "../gating/ports.ts";
 import { MEMBER_HANDSHAKE_TIMEOUT_MS } from "../gating/readiness.ts";
-import { machineOf } from "./dial-plan.ts";
+import { MAX_CIRCUITS_PER_CONNECTION, relayServerOptions, relayTransportOptions } from "./circuit-options.ts";
+import { isDirect, machineOf } from "./dial-plan.ts";
 import { gossipOptions } from "./gossip-options.ts";
 import { networkProtector } from "./network-protector.ts";
 import { noiseWithCheapReads } from "./noise-reads.ts";
@@ -51,16 +53,17 @@ interface NodeComponents {
   readonly whenReady: (connection: Connection) => Promise<void>;
 }
 
-/** The part of libp2p's transport manager that knows all addresses in use. */
+/** The part of libp2p's transport manager that knows all addresses in use. Those of circuits are left out, so none is announced. */
 interface Listeners {
   getAddrs(): Multiaddr[];
 }
 
-/** A node's listeners and, optionally, gossipsub with the identify service that it depends on. */
+/** A node's listeners and, optionally, gossipsub and the relay, with the identify service that both depend on. */
 type Services = {
   listeners: Listeners;
   identify?: Identify;
   gossipsub?: GossipSub;
+  relay?: CircuitRelayService;
 };
 export type Node = Libp2p<Services>;
 
@@ -73,7 +76,7 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 const INBOUND_CONNECTIONS_PER_SECOND = 200;
 /** Concurrent handshakes. High enough that a few strangers who never finish theirs cannot lock others out. */
 const MAX_PENDING_INBOUND = 256;
-/** We use two request streams, two gossip streams and occasionally one for identify. */
+/** We use two request streams, two gossip streams and occasionally one for identify. Each circuit takes one more. */
 const MAX_STREAMS_PER_CONNECTION = 32;
 const STREAM_WINDOW_BYTES = 256 * 1024;
 const STREAM_BUFFER_BYTES = 1024 * 1024;
@@ -92,8 +95,8 @@ const log: Libp2pLogger = Object.assign(() => undefined, {
 const silentLibp2pLogger: ComponentLogger = { forComponent: () => log };
 
 /**
- * Creates a libp2p node without starting it. It serves the protocols registered later, plus gossip if
- * enabled.
+ * Creates a libp2p node without starting it. It serves the protocols registered later, plus gossip and
+ * circuits if `gossip` is set.
  */
 export async function createNode(
   { privateKey, clock, logger, gater, networkKeys, whenReady }: NodeComponents,
@@ -104,6 +107,7 @@ export async function createNode(
   const gossip = options.gossip ? await import("./gossip-services.ts") : undefined;
   // The network cipher ends a stranger's connection sooner.
   const handshakeMs = networkKeys === undefined ? HANDSHAKE_TIMEOUT_MS : MEMBER_HANDSHAKE_TIMEOUT_MS;
+  const maxStreams = MAX_STREAMS_PER_CONNECTION + (gossip ? MAX_CIRCUITS_PER_CONNECTION : 0);
   let listeners: Listeners | undefined;
   const node = await createLibp2p<Services>({
     privateKey,
@@ -118,14 +122,17 @@ export async function createNode(
       announceFilter: () =>
         lasting(listeners?.getAddrs() ?? [], listen).map((own) => own.encapsulate(`/p2p/${peer}`)),
     },
-    transports: [tcp({ maxConnections: options.maxConnections + MAX_PENDING_INBOUND })],
+    transports: [
+      tcp({ maxConnections: options.maxConnections + MAX_PENDING_INBOUND }),
+      ...(gossip ? [gossip.circuitRelayTransport(relayTransportOptions)] : []),
+    ],
     connectionEncrypters: [noiseWithCheapReads],
     streamMuxers: [
       yamux({
         // The request protocol has its own keep-alive, which also closes dead connections.
         enableKeepAlive: false,
-        maxInboundStreams: MAX_STREAMS_PER_CONNECTION,
-        maxOutboundStreams: MAX_STREAMS_PER_CONNECTION,
+        maxInboundStreams: maxStreams,
+        maxOutboundStreams: maxStreams,
         streamOptions: {
           initialStreamWindowSize: STREAM_WINDOW_BYTES,
           // Also the largest frame that Yamux collects.
@@ -153,7 +160,7 @@ export async function createNode(
     services: {
       listeners({ transportManager }) {
         // Wrapped, because libp2p would start the transport manager again as a service.
-        listeners = { getAddrs: () => transportManager.getAddrs() };
+        listeners = { getAddrs: () => transportManager.getAddrs().filter((own) => isDirect(own.toString())) };
         return listeners;
       },
       ...(gossip && {
@@ -164,12 +171,16 @@ export async function createNode(
           timeout: handshakeMs,
         }),
         gossipsub: gossip.gossipsub(gossipOptions),
+        relay: gossip.circuitRelayServer(relayServerOptions(options.maxConnections)),
       }),
     },
   });
   const requests = requestProtocol(options.meshName);
   node.use(async (stream, connection, next) => {
-    if (stream.direction === "inbound" && stream.protocol !== requests) await whenReady(connection);
+    if (stream.protocol !== requests) {
+      if (!connection.direct) throw new MeshError("PERMISSION_DENIED", "A circuit carries only requests");
+      if (stream.direction === "inbound") await whenReady(connection);
+    }
     next(stream, connection);
   });
   return node;

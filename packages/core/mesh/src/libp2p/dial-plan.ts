@@ -175,3 +175,8 @@ function flatten(error: unknown): Error[] {
   if (error instanceof AggregateError) return error.errors.flatMap(flatten);
   return error instanceof Error ? [error] : [];
 }
+
+/** Whether a multiaddr leads to its peer without a relay. */
+export function isDirect(address: string): boolean {
+  return !address.includes("/p2p-circuit");
+}

@@ -13,6 +13,7 @@ import {
   explainDialError,
   type FailedAttempt,
   failedDial,
+  isDirect,
   machineOf,
   planDial,
   withoutPeerId,
@@ -103,7 +104,7 @@ export function dialler({ addressBook, clock, gater, links, node, own }: Compone
 
   function plan(target: DialTarget): DialCandidate[] {
     if ("addresses" in target) {
-      return target.addresses.map((address) => ({ address, decisive: true, spare: false }));
+      return target.addresses.filter(isDirect).map((address) => ({ address, decisive: true, spare: false }));
     }
     return candidatesFor(target.peer, addressBook, own());
   }
@@ -209,14 +210,18 @@ export function failoverDialler({
   };
 }
 
-/** The addresses at which to try a known peer, in order. @param own this peer's listen addresses */
+/**
+ * The addresses at which to try a known peer, in order. A circuit address is left out, or it would pass for a direct link.
+ *
+ * @param own this peer's listen addresses
+ */
 export function candidatesFor(
   peer: NodeId,
   addressBook: AddressBook,
   own: readonly string[],
 ): DialCandidate[] {
   return planDial({
-    addresses: addressBook.addressesOf(peer).map(withoutPeerId),
+    addresses: addressBook.addressesOf(peer).filter(isDirect).map(withoutPeerId),
     lastReached: addressBook.lastReachedOf(peer),
     seenHosts: addressBook.seenHostsOf(peer),
     own: own.map(withoutPeerId),

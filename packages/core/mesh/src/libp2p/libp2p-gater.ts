@@ -1,5 +1,6 @@
 import type { ConnectionGater as Libp2pGater, PeerId } from "@libp2p/interface";
 import { type Clock, type Logger, limitedLogger } from "@pi-controller/runtime";
+import type { ConnectionGater } from "../gating/ports.ts";
 import type { Probation } from "../gating/probation.ts";
 
 const LOG_PERIOD_MS = 60_000;
@@ -10,6 +11,7 @@ const LOG_PERIOD_MS = 60_000;
 const MAX_CONNECTIONS_OF_PEER = 8;
 
 interface Components {
+  readonly gater: ConnectionGater;
   readonly probation: Pick<Probation, "admits">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -22,7 +24,14 @@ interface Components {
  * Consults the gater at every libp2p hook: before a dial, right after the handshake authenticates the peer
  * and before any negotiation, and again when the connection is ready. Keeps no state about rejected peers.
  */
-export function libp2pGater({ probation, clock, logger, connectionsOf, isCrowded }: Components): Libp2pGater {
+export function libp2pGater({
+  gater,
+  probation,
+  clock,
+  logger,
+  connectionsOf,
+  isCrowded,
+}: Components): Libp2pGater {
   const limited = limitedLogger({ clock, logger }, LOG_PERIOD_MS);
   const denies = (peerId: PeerId) => !probation.admits(peerId.toString(), "outbound");
   const turnsAway = (peerId: PeerId) => {
@@ -32,7 +41,12 @@ export function libp2pGater({ probation, clock, logger, connectionsOf, isCrowded
     return true;
   };
   const hasEnough = (peerId: PeerId) => connectionsOf(peerId) >= MAX_CONNECTIONS_OF_PEER;
+  // A peer on probation has no part in a circuit.
+  const deniesAny = (...peers: PeerId[]) => !peers.every((peer) => gater.allows(peer.toString()));
   return {
+    denyInboundRelayReservation: deniesAny,
+    denyOutboundRelayedConnection: deniesAny,
+    denyInboundRelayedConnection: deniesAny,
     denyDialPeer: denies,
     denyOutboundEncryptedConnection: denies,
     denyOutboundUpgradedConnection: denies,

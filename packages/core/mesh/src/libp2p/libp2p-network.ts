@@ -26,11 +26,13 @@ import type {
   RequestHandler,
   RequestOptions,
 } from "../network.ts";
+import type { Circuits } from "../relay/ports.ts";
 import { type Call, RequestHandlers } from "../request-handlers.ts";
 import { createNode, type Node, type NodeOptions, requestProtocol, startNode } from "./create-node.ts";
 import { explainDialError, failedDial, isLoopback, machineOf } from "./dial-plan.ts";
 import { candidatesFor, type Dial, dialler, directDialler, failoverDialler } from "./dialler.ts";
 import { GossipOverlay } from "./gossip-overlay.ts";
+import { Libp2pCircuits } from "./libp2p-circuits.ts";
 import { libp2pGater } from "./libp2p-gater.ts";
 import { type Libp2pGossip, libp2pGossip } from "./libp2p-gossip.ts";
 import { closeConnection, KEEP_ALIVE_INTERVAL_MS, type PeerLink } from "./peer-link.ts";
@@ -68,6 +70,7 @@ interface Running {
 class Libp2pNetwork implements Network {
   readonly name = "network";
   readonly self: NodeId;
+  readonly circuits: Libp2pCircuits;
   readonly #components: Libp2pNetworkComponents;
   readonly #options: NodeOptions;
   readonly #gossip: Libp2pGossip | undefined;
@@ -90,6 +93,7 @@ class Libp2pNetwork implements Network {
     options: NodeOptions,
   ) {
     this.self = self;
+    this.circuits = new Libp2pCircuits(components);
     this.#components = components;
     this.#options = options;
     this.#gossip = components.gossip;
@@ -142,6 +146,7 @@ class Libp2pNetwork implements Network {
       (stream, connection) => this.#onRequestStream(links, stream, connection),
       { maxInboundStreams: MAX_REQUEST_STREAMS, maxOutboundStreams: MAX_REQUEST_STREAMS },
     );
+    this.circuits.attach(node, links);
     await startNode(node, this.#options.listen);
     const onError = (error: unknown) => logger.error({ error }, "The network keep-alive failed");
     this.#subscriptions.add(repeat(clock, KEEP_ALIVE_INTERVAL_MS, () => this.#tick(), onError));
@@ -285,6 +290,7 @@ class Libp2pNetwork implements Network {
     const running = this.#running;
     if (running === undefined) return;
     running.links.tick();
+    this.circuits.stopListening();
     for (const link of running.links.all()) {
       running.overlay.repair(link);
       if (running.links.of(link.peer) !== link) continue;
@@ -336,22 +342,27 @@ function listenAddresses(node: Node): readonly string[] {
 }
 
 /**
- * Creates one peer's network and gossip over libp2p. Nothing is opened before `network.start`.
+ * Creates one peer's network, gossip and circuits over libp2p. Nothing is opened before `network.start`.
  *
  * @param components.privateKey determines the peer id; see `loadOrCreateIdentity`
  */
 export function libp2pNetwork(
   components: Libp2pNetworkComponents,
   options: NodeOptions,
-): { readonly network: Network; readonly gossip: Gossip; inventory(): NetworkInventory } {
+): {
+  readonly network: Network;
+  readonly gossip: Gossip;
+  readonly circuits: Circuits;
+  inventory(): NetworkInventory;
+} {
   const self = peerIdFromPrivateKey(components.privateKey).toString();
   const gossip = libp2pGossip(components, self, options.meshName);
   const network = new Libp2pNetwork({ ...components, gossip }, self, options);
-  return { network, gossip, inventory: () => network.inventory() };
+  return { network, gossip, circuits: network.circuits, inventory: () => network.inventory() };
 }
 
 /**
- * Creates a network that serves only the request protocol, without gossip or identify, for peers that do not
+ * Creates a network that serves only the request protocol, without gossip, identify or circuits, for peers that do not
  * know each other yet. Nothing is opened before `network.start`.
  */
 export function libp2pRequests(

@@ -38,13 +38,17 @@ interface Listeners {
   onDuplicateClosed(kept: PeerLink): void;
 }
 
-/** The open connections, by peer. Each peer normally has one, but may briefly have more. */
+/**
+ * The open connections, by peer. Each peer normally has one, but may briefly have more. Circuits are introduced and pinged
+ * like the others, but neither listed nor reported.
+ */
 export class PeerLinks {
   readonly #components: Components;
   readonly #listeners: Listeners;
   readonly #self: NodeId;
   readonly #protocol: string;
   readonly #ready = new Map<NodeId, PeerLink[]>();
+  readonly #circuits = new Set<PeerLink>();
   readonly #openings = new Map<Connection, Promise<PeerLink>>();
   readonly #budget = new ByteBudget(() => TOTAL_BUDGET_BYTES);
   readonly #budgets = new WeakMap<Connection, ByteBudget>();
@@ -133,6 +137,10 @@ export class PeerLinks {
       link.abort("the connection could not be set up");
       throw this.#components.gater.allows(link.peer) ? error : notAllowed(link.peer);
     }
+    if (!connection.direct) {
+      this.#circuits.add(link);
+      return link;
+    }
     const others = this.#ready.get(link.peer) ?? [];
     this.#ready.set(link.peer, [...others, link]);
     this.#listeners.onReady(link);
@@ -150,7 +158,7 @@ export class PeerLinks {
 
   /** Call at every keep-alive interval. */
   tick(): void {
-    for (const link of this.all()) {
+    for (const link of [...this.all(), ...this.#circuits]) {
       if (link.tick() === "alive") this.#reopen(link);
       else {
         this.#components.logger.info(
@@ -179,8 +187,9 @@ export class PeerLinks {
   #onClose(link: PeerLink): void {
     this.#openings.delete(link.connection);
     this.readinessOf(link.connection).close();
+    this.#circuits.delete(link);
     const links = this.#ready.get(link.peer);
-    if (links === undefined) return;
+    if (links === undefined || !link.connection.direct) return;
     const rest = links.filter((other) => other !== link);
     const kept = rest.at(-1);
     if (kept !== undefined) {

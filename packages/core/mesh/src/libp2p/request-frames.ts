@@ -102,7 +102,7 @@ function allocateFrame({ kind, id }: Frame, headBytes: number, rest: Uint8Array)
   return bytes;
 }
 
-export function encodeError({ code, message, details }: Answer & { ok: false }): Uint8Array {
+function encodeError({ code, message, details }: Answer & { ok: false }): Uint8Array {
   const body = encodeJson({ code, message, details });
   if (body.byteLength <= FRAME_PAYLOAD_BYTES) return body;
   return encodeJson({ code, message: message.slice(0, 1024), details: {} });
@@ -152,7 +152,7 @@ function checkTotal(totalBytes: number, part: Uint8Array): void {
 }
 
 /** @throws MeshError INVALID_ARGUMENT */
-export function decodeError(body: Uint8Array): Answer & { ok: false } {
+function decodeError(body: Uint8Array): Answer & { ok: false } {
   const input = decodeJson(body);
   if (input === undefined) throw malformed("an error that is not JSON");
   const parsed = errorBodySchema.safeParse(input);

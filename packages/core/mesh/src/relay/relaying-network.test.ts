@@ -5,6 +5,7 @@ import { expect, it } from "vitest";
 import { ask, bytes, NOTHING, settle, text } from "../testing/network-contract-tools.ts";
 import { RelayMesh, type RelayPeer } from "../testing/relay-contract.ts";
 import { simulatedContractMesh } from "../testing/simulated/contract-mesh.fixture.ts";
+import { ROUTE_IDLE_MS } from "./route.ts";
 import { STABLE_MS } from "./router.ts";
 
 /** Starts a full mesh. Requests go from its first member to its second. */
@@ -21,10 +22,11 @@ async function startMesh(size = 3) {
   const cut = (from: RelayPeer, to: RelayPeer) => mesh.hub.cutOneWay(from.network.self, to.network.self);
   /** Sends one request, and tells which way it took. */
   async function way(): Promise<"direct" | "relayed" | "failed"> {
+    const before = origin.sent.length;
     const asking = ask(origin, target, "test.echo", NOTHING, { timeoutMs: 2_000 });
     const hasFailed = await settle(mesh, asking).then(() => false, Boolean);
     if (hasFailed) return "failed";
-    return origin.sent.at(-1) === "test.echo" ? "direct" : "relayed";
+    return origin.sent.includes("test.echo", before) ? "direct" : "relayed";
   }
   /** Sends a request every second. */
   async function waysFor(durationMs: number): Promise<Set<string>> {
@@ -50,8 +52,8 @@ it.each(["outward", "return"])(
     const { origin, target, cut, waysFor } = await startMesh();
     if (direction === "outward") cut(origin, target);
     else cut(target, origin);
-    // Long enough for the connection to close, and for two sessions to expire.
-    expect(await waysFor(25 * MINUTE_MS)).toEqual(new Set(["relayed"]));
+    // Long enough for the connection to close, and for an idle route to be closed.
+    expect(await waysFor(ROUTE_IDLE_MS + MINUTE_MS)).toEqual(new Set(["relayed"]));
   },
 );
 
@@ -86,11 +88,33 @@ it("stays on the relay while the direct link flaps, until it has worked for a wh
 it("counts both connections of a route as used at both of their ends, and no other", async () => {
   const { origin, target, others, cut, way } = await startMesh();
   const relay = others[0] as RelayPeer;
-  const isUsed = (at: RelayPeer, to: RelayPeer) => at.network.lastRelayedMs(to.network.self) > 0;
+  const isUsed = (at: RelayPeer, to: RelayPeer) => at.network.carriesCircuit(to.network.self);
   cut(origin, target);
   await way();
   for (const end of [origin, target]) expect([isUsed(end, relay), isUsed(relay, end)]).toEqual([true, true]);
   expect(isUsed(origin, target)).toBe(false);
+});
+
+it("closes a circuit that no request has used for a while", async () => {
+  const { mesh, origin, target, others, cut, way } = await startMesh();
+  cut(origin, target);
+  await way();
+  await mesh.passTime(ROUTE_IDLE_MS);
+  expect(origin.network.carriesCircuit((others[0] as RelayPeer).network.self)).toBe(false);
+});
+
+it("lets a request end on its circuit when the direct link heals", async () => {
+  const { mesh, members, origin, target, cut, waysFor } = await startMesh();
+  const response = Promise.withResolvers<Uint8Array>();
+  target.network.handle("test.slow", () => response.promise);
+  const heal = cut(origin, target);
+  await waysFor(25_000);
+  const asking = ask(origin, target, "test.slow");
+  await mesh.passTime(100);
+  heal();
+  await members.connect(origin, target);
+  response.resolve(bytes("done"));
+  expect(text(await settle(mesh, asking))).toBe("done");
 });
 
 it("finds the only member among twenty that reaches the target", async () => {
@@ -192,7 +216,6 @@ it("reaches a member through a relay with the first request after its restart", 
     return { ...target, ...mesh.hub.createPeer(target.network.self, ports) };
   };
   await members.connect(await members.add("restarted"), others[0] as RelayPeer);
-  members.setState(target, "alive");
   expect(await way()).toBe("relayed");
 });
 

@@ -1,8 +1,5 @@
 import { repeat, sleepUntilWoken, type Unsubscribe, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { type ConnectionUse, connectionUse } from "../connector/connection-use.ts";
-import type { Introduction } from "../gating/ports.ts";
-import { INTRODUCTION_METHOD } from "../gating/readiness.ts";
 import type {
   DialResult,
   DialTarget,
@@ -13,11 +10,11 @@ import type {
   RequestOptions,
 } from "../network.ts";
 import { checkRequest, NotConnectedError, tooLate, unlessCancelled } from "../request-calls.ts";
-import { RequestHandlers } from "../request-handlers.ts";
 import { DialSlots } from "./dial-slots.ts";
-import { DELIVER_METHOD, FORWARD_METHOD, REACH_METHOD, type RelayComponents } from "./ports.ts";
-import type { RelayRoles } from "./roles.ts";
+import type { RelayComponents } from "./ports.ts";
+import { serveRelayMethods } from "./relay-methods.ts";
 import type { Route } from "./route.ts";
+import { Router } from "./router.ts";
 import { WaitingRequests } from "./waiting-requests.ts";
 
 /** How long a dial may take before the path is in doubt, and then how long the peer's port has to answer. */
@@ -29,12 +26,8 @@ const SEARCH_SHARE = 0.75;
 /** No event tells that a silent connection responds again. */
 const SILENCE_CHECK_MS = 50;
 
-interface Components extends Omit<RelayComponents, "handlers" | "isLinked"> {
-  readonly introduction?: Introduction | undefined;
-}
-
 /**
- * A network whose requests go through another member while the direct link fails, encrypted from end to end. Dials,
+ * A network whose requests take a circuit through another member while the direct link fails. Dials,
  * events and the status are those of the direct connections. Failure detection must use `direct`.
  */
 export class RelayingNetwork implements Network {
@@ -43,34 +36,26 @@ export class RelayingNetwork implements Network {
   readonly direct: Network;
   readonly #components: RelayComponents;
   readonly #connected = new Set<NodeId>();
-  readonly #use: ConnectionUse;
   readonly #slots: DialSlots;
   readonly #waiting = new WaitingRequests((peer) => this.#hasPath(peer));
-  #roles: RelayRoles | undefined;
+  readonly #router: Router;
 
-  constructor(components: Components) {
-    const { clock, direct, gater, introduction } = components;
-    const handlers = new RequestHandlers(components);
+  constructor(components: Omit<RelayComponents, "isLinked">) {
+    const { clock, direct, gater } = components;
     const isLinked = (peer: NodeId) =>
       this.#connected.has(peer) && gater.allows(peer) && !direct.isSilent(peer);
     this.self = direct.self;
     this.direct = direct;
     this.#slots = new DialSlots(clock);
-    this.#use = connectionUse(direct, clock);
-    const { network: counted } = this.#use;
-    this.#components = { ...components, direct: counted, handlers, isLinked };
-    if (introduction !== undefined) {
-      handlers.add(INTRODUCTION_METHOD, ({ from, payload }) => introduction.answer(from, payload));
-    }
-    direct.handle(REACH_METHOD, async (request) => (await this.#load()).forwarder.reach(request));
-    counted.handle(FORWARD_METHOD, async (request) => (await this.#load()).forwarder.forward(request));
-    counted.handle(DELIVER_METHOD, async (request) => (await this.#load()).receiver.deliver(request));
+    this.#components = { ...components, isLinked };
+    this.#router = new Router(this.#components);
+    serveRelayMethods(this.#components);
     direct.observe((event) => this.#onEvent(event));
   }
 
-  /** When the connection to a peer last carried a relayed request; see `ConnectionUse`. */
-  lastRelayedMs(peer: NodeId): number {
-    return this.#use.lastUsedMs(peer);
+  /** Whether the connection to a peer carries a circuit, so that the connector must keep it. */
+  carriesCircuit(peer: NodeId): boolean {
+    return this.#components.circuits.runOver(peer);
   }
 
   start(signal: AbortSignal): Promise<void> {
@@ -106,14 +91,11 @@ export class RelayingNetwork implements Network {
   }
 
   handle(method: string, handler: RequestHandler): Unsubscribe {
-    const removals = [this.direct.handle(method, handler), this.#components.handlers.add(method, handler)];
-    return () => {
-      for (const remove of removals) remove();
-    };
+    return this.direct.handle(method, handler);
   }
 
   request(peer: NodeId, method: string, payload: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const route = this.#routeTo(peer);
+    const route = this.#router.routeTo(peer);
     return route === undefined && this.#components.isLinked(peer) && !this.#waiting.has(peer)
       ? this.direct.request(peer, method, payload, options)
       : this.#requestOnAnyPath(peer, method, payload, options);
@@ -135,16 +117,12 @@ export class RelayingNetwork implements Network {
     await unlessCancelled(this.#waiting.wait(peer, search), method, options.signal);
     const rest = { ...options, timeoutMs: endMs - clock.monotonic() };
     if (rest.timeoutMs <= 0) throw late();
-    const route = this.#routeTo(peer);
+    const route = this.#router.routeTo(peer);
     return route?.request(method, payload, rest) ?? this.direct.request(peer, method, payload, rest);
   }
 
-  #routeTo(peer: NodeId): Route | undefined {
-    return this.#roles?.router.routeTo(peer);
-  }
-
   #hasPath(peer: NodeId): boolean {
-    return this.#routeTo(peer) !== undefined || this.#components.isLinked(peer);
+    return this.#router.routeTo(peer) !== undefined || this.#components.isLinked(peer);
   }
 
   /**
@@ -177,7 +155,7 @@ export class RelayingNetwork implements Network {
   /** A busy peer's handshake is slow too, and a search would only add to its load. But its kernel accepts at once. */
   async #isBlocked(peer: NodeId, dialling: Promise<DialResult>): Promise<boolean> {
     const { clock, members } = this.#components;
-    if (this.#roles?.router.hasRelayed(peer)) return true;
+    if (this.#router.hasRelayed(peer)) return true;
     const hasFailed = dialling.then(({ outcome }) => outcome !== "connected");
     return unlessLate(clock, HEAD_START_MS, hasFailed, async () => {
       const isAlive = members.stateOf(peer) === "alive";
@@ -198,21 +176,14 @@ export class RelayingNetwork implements Network {
       );
     }
     if (members.stateOf(peer) !== "alive" || isLinked(peer)) return undefined;
-    return (await this.#load()).router.find(peer);
-  }
-
-  async #load(): Promise<RelayRoles> {
-    if (this.#roles !== undefined) return this.#roles;
-    const { createRoles } = await import("./roles.ts");
-    this.#roles ??= createRoles(this.#components);
-    return this.#roles;
+    return this.#router.find(peer);
   }
 
   #onEvent(event: NetworkEvent): void {
     if (event.kind === "disconnected") this.#connected.delete(event.peer);
     if (event.kind !== "connected") return;
     this.#connected.add(event.peer);
-    this.#roles?.router.connected(event.peer);
+    this.#router.connected(event.peer);
     this.#waiting.release(event.peer);
   }
 }

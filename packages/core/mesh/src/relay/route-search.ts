@@ -1,15 +1,14 @@
 import { shuffle } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { askPeer } from "../peer-method.ts";
-import { RELAY_DIAL_TIMEOUT_MS } from "./forwarder.ts";
-import { reachMethod } from "./messages.ts";
 import type { RelayComponents } from "./ports.ts";
+import { RELAY_DIAL_TIMEOUT_MS, relayMethods } from "./relay-methods.ts";
 import { Route } from "./route.ts";
 
 /** How many members are asked at once. */
 const GROUP_SIZE = 4;
 const MAX_ASKED = 32;
-const MAX_OFFERS = 3;
+const MAX_ATTEMPTS = 3;
 const ANSWER_TIMEOUT_MS = 1_500;
 
 export interface Preferences {
@@ -46,7 +45,7 @@ export async function searchRoute(
         return await Route.open(components, relay, target);
       } catch (error) {
         logger.debug({ peer: target, relay, error }, "Could not reach a peer through a relay");
-        if (tried.add(relay).size >= MAX_OFFERS) return undefined;
+        if (tried.add(relay).size >= MAX_ATTEMPTS) return undefined;
       }
     }
   }
@@ -70,7 +69,7 @@ function groupsToAsk(
   ).slice(0, MAX_ASKED);
   const middle = Map.groupBy(others, (_, index) => Math.floor(index / GROUP_SIZE)).values();
   // One at a time, because each dial costs the target a handshake.
-  const diallers = [...first, ...others, ...last].slice(0, MAX_OFFERS);
+  const diallers = [...first, ...others, ...last].slice(0, MAX_ATTEMPTS);
   return [
     ...[first, ...middle, last].map((relays) => ({ relays, mayDial: false })),
     ...diallers.map((relay) => ({ relays: [relay], mayDial: true })),
@@ -84,9 +83,10 @@ async function* thoseWhoReach(
   { mayDial, relays }: Group,
 ): AsyncGenerator<NodeId> {
   const timeoutMs = ANSWER_TIMEOUT_MS + (mayDial ? RELAY_DIAL_TIMEOUT_MS : 0);
+  const reach = relayMethods["relay.reach"];
   const ask = async (relay: NodeId) => ({
     relay,
-    reaches: await askPeer(direct, relay, reachMethod, { peer, mayDial }, { timeoutMs }).catch(() => false),
+    reaches: await askPeer(direct, relay, reach, { peer, mayDial }, { timeoutMs }).catch(() => false),
   });
   const asking = new Map(relays.map((relay) => [relay, ask(relay)]));
   while (asking.size > 0) {

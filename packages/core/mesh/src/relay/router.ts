@@ -25,7 +25,7 @@ interface Detour {
   readonly isFlapping: boolean;
 }
 
-/** Keeps a route to each member that cannot be reached directly. It has no timer: requests drive it. */
+/** Keeps a route to each member that cannot be reached directly. Requests drive it. */
 export class Router {
   readonly #components: RelayComponents;
   readonly #detours = new RecentMap<NodeId, Detour>(MAX_DETOURS);
@@ -36,12 +36,7 @@ export class Router {
   #lastRelay: NodeId | undefined;
 
   constructor(components: RelayComponents) {
-    const { members } = components;
     this.#components = components;
-    // Any change but a suspicion may mean a restart, after which the member no longer knows the session.
-    members.observe((peer) => {
-      if (members.stateOf(peer) !== "suspect") this.#detours.get(peer)?.route?.expire();
-    });
   }
 
   /** The route for the next request; undefined if there is none, or the direct link has recovered. */
@@ -64,7 +59,9 @@ export class Router {
   /** Call when a direct connection opens, from which the link's stable time counts. */
   connected(peer: NodeId): void {
     const detour = this.#detours.get(peer);
-    if (detour !== undefined) detour.downMs = this.#components.clock.monotonic();
+    if (detour === undefined) return;
+    detour.downMs = this.#components.clock.monotonic();
+    if (!detour.isFlapping) detour.route?.retire();
   }
 
   /** Finds a route. Concurrent calls share a search, and after a failed one, none runs for a while. Never rejects. */
@@ -92,6 +89,7 @@ export class Router {
       this.#returnedMs.set(peer, clock.monotonic());
       logger.info({ peer }, "Reaching a peer directly again");
     }
+    this.#detours.get(peer)?.route?.retire();
     this.#detours.delete(peer);
   }
 
@@ -102,6 +100,9 @@ export class Router {
       likely: before?.relay ?? this.#lastRelay,
       failed: before?.hasFailed ? before.relay : undefined,
     });
+    before?.retire();
+    // The direct link may have recovered during the search.
+    if (this.#detours.get(peer) !== detour) route?.retire();
     detour.search = undefined;
     detour.route = route;
     if (route === undefined) {

@@ -4,10 +4,12 @@ import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "../gating/ports.ts";
 import { libp2pNetwork, libp2pRequests } from "../libp2p/libp2p-network.ts";
 import type { Gossip, Network, NetworkInventory } from "../network.ts";
+import type { Circuits } from "../relay/ports.ts";
 
 export interface TestPeer {
   readonly network: Network;
   readonly gossip: Gossip;
+  readonly circuits: Circuits;
   readonly addressBook: AddressBook;
   inventory(): NetworkInventory;
 }
@@ -48,7 +50,7 @@ export async function createTestRequests(
   meshName: string,
   listen: readonly string[] = ["/ip4/127.0.0.1/tcp/0"],
   limits: { readonly maxConnectionsOfHost?: number } = {},
-): Promise<Omit<TestPeer, "gossip">> {
+): Promise<Omit<TestPeer, "circuits" | "gossip">> {
   const addressBook = new AddressBook();
   const ports = libp2pRequests(
     {

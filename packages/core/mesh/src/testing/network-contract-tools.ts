@@ -3,10 +3,12 @@ import type { MeshError } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
 import type { ConnectionGater, Introduction, NetworkKeys } from "../gating/ports.ts";
 import type { Gossip, Network } from "../network.ts";
+import type { Circuits } from "../relay/ports.ts";
 
 export interface ContractPeer {
   readonly network: Network;
   readonly gossip: Gossip;
+  readonly circuits: Circuits;
   readonly addressBook: AddressBook;
 }
 

@@ -1,8 +1,7 @@
 import { Emitter, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { type MembershipState, MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { RequestHandler } from "../network.ts";
-import { FORWARD_METHOD } from "../relay/ports.ts";
+import type { Introduction } from "../gating/ports.ts";
 import { RelayingNetwork } from "../relay/relaying-network.ts";
 import { isNotConnected } from "../request-calls.ts";
 import {
@@ -12,24 +11,21 @@ import {
   type ContractPeer,
   dial,
   errorOf,
+  gossipReaches,
   handleForEver,
   NOTHING,
   settle,
   text,
   until,
 } from "./network-contract-tools.ts";
-import { simulatedSigner } from "./simulated-signer.ts";
-// Preloaded: the lazy import takes real time, during which a virtual clock would run ahead.
-import "../relay/roles.ts";
 
 export interface RelayPeer extends ContractPeer {
   readonly network: RelayingNetwork;
   /** The methods of the requests that it has sent on direct connections. */
   readonly sent: string[];
-  /** The peers that its gater rejects. Its connections to them stay open, as in the moment before it closes them. */
+  /** The peers that its gater rejects. Adding one leaves its connections open, as in the moment before they are closed. */
   readonly revoked: Set<NodeId>;
-  /** Decides what it does with an envelope as a relay. */
-  onForward: (forward: RequestHandler) => RequestHandler;
+  revoke(peer: ContractPeer): void;
 }
 
 /** Members with relays on an adapter's network. They are alive unless the test says otherwise. */
@@ -50,14 +46,21 @@ export class RelayMesh {
   }
 
   /** Starts a peer that knows no address. It answers `test.echo`. */
-  async add(name: string): Promise<RelayPeer> {
+  async add(name: string, introduction?: Introduction): Promise<RelayPeer> {
     const revoked = new Set<NodeId>();
-    const gater = { allows: (id: NodeId) => !revoked.has(id), observe: () => () => {} };
-    const { network: direct, ...ports } = await this.#mesh.createPeer({ gater });
+    const revocations = new Emitter<void>(() => {});
+    const gater = {
+      allows: (id: NodeId) => !revoked.has(id),
+      observe: (listener: () => void) => revocations.on(listener),
+    };
+    const revoke = ({ network }: ContractPeer) => {
+      revoked.add(network.self);
+      revocations.emit();
+    };
+    const trust = { gater, ...(introduction && { introduction }) };
+    const { network: direct, ...ports } = await this.#mesh.createPeer(trust);
     const sent: string[] = [];
-    const [handle, request] = [direct.handle.bind(direct), direct.request.bind(direct)];
-    direct.handle = (method, handler) =>
-      handle(method, method === FORWARD_METHOD ? (call) => peer.onForward(handler)(call) : handler);
+    const request = direct.request.bind(direct);
     direct.request = (to, method, ...rest) => {
       sent.push(method);
       return request(to, method, ...rest);
@@ -68,14 +71,14 @@ export class RelayMesh {
       random: seededRandom(this.#names.size),
       direct,
       gater,
-      signer: simulatedSigner(direct.self),
+      circuits: ports.circuits,
       members: {
         nameOf: (id) => this.#names.get(id) ?? id,
         stateOf: (id) => this.#states.get(id) ?? "alive",
         observe: (listener) => this.#changes.on(listener),
       },
     });
-    const peer: RelayPeer = { ...ports, network, sent, revoked, onForward: (forward) => forward };
+    const peer: RelayPeer = { ...ports, network, sent, revoked, revoke };
     this.#names.set(network.self, name);
     network.handle("test.echo", async ({ payload }) => payload);
     await settle(this.#mesh, network.start(new AbortController().signal));
@@ -92,15 +95,24 @@ export class RelayMesh {
   }
 }
 
+const REVOCATIONS = [
+  ["the relay has revoked the origin", "relay", "origin"],
+  ["the relay has revoked the target", "relay", "target"],
+  ["the target has revoked the origin", "target", "origin"],
+  ["the target has revoked the relay", "target", "relay"],
+  ["the origin has revoked the target", "origin", "target"],
+  ["the origin has revoked the relay", "origin", "relay"],
+] as const;
+
 /** The contract tests for relayed requests, which every adapter of the Network port must be able to carry. */
 export function describeRelayContract(name: string, make: () => Promise<ContractMesh>): void {
   /** The origin and the target have no address for each other, and both are connected to the relay. */
-  async function startChain() {
+  async function startChain(introduction?: Introduction) {
     const mesh = await make();
     const members = new RelayMesh(mesh);
-    const origin = await members.add("origin");
-    const relay = await members.add("relay");
-    const target = await members.add("target");
+    const origin = await members.add("origin", introduction);
+    const relay = await members.add("relay", introduction);
+    const target = await members.add("target", introduction);
     await members.connect(origin, relay);
     await members.connect(target, relay);
     const echo = (payload = NOTHING) => ask(origin, target, "test.echo", payload);
@@ -121,24 +133,82 @@ export function describeRelayContract(name: string, make: () => Promise<Contract
       expect(text(await settle(mesh, ask(target, origin, "test.who")))).toBe(target.network.self);
     });
 
-    it("shows the relay neither its method, its payload nor its response", async () => {
-      const { mesh, relay, echo } = await startChain();
-      const seen: Uint8Array[] = [];
-      relay.onForward = (forward) => async (request) => {
-        const response = await forward(request);
-        seen.push(request.payload, response);
-        return response;
-      };
-      expect(text(await settle(mesh, echo(bytes("a secret"))))).toBe("a secret");
-      expect(seen).toHaveLength(4);
-      expect(Buffer.concat(seen).toString("latin1")).not.toMatch(/secret|echo/);
-    });
-
     it("is matched with its response while small ones overtake a large one", async () => {
       const { mesh, echo } = await startChain();
       const payloads = ["large".repeat(400_000), ...Array.from({ length: 50 }, (_, index) => `${index}`)];
       const responses = await settle(mesh, Promise.all(payloads.map((each) => echo(bytes(each)))));
       expect(responses.map(text).join() === payloads.join()).toBe(true);
+    });
+
+    it("is unknown to the events, connections and addresses of its two ends", async () => {
+      const { mesh, members, origin, relay, target, echo } = await startChain();
+      const ends = [origin, target];
+      const before = ends.map(({ network }) => network.status().addresses);
+      const events: unknown[] = [];
+      for (const { network } of ends) network.observe((event) => events.push(event));
+      await settle(mesh, echo());
+      // A newcomer learns the target's addresses while the target listens at the relay.
+      const newcomer = await members.add("newcomer");
+      await members.connect(newcomer, target);
+      await gossipReaches(mesh, newcomer, [target]);
+      expect(newcomer.addressBook.addressesOf(target.network.self).join()).not.toContain("circuit");
+      expect(ends.map(({ network }) => network.status().addresses)).toEqual(before);
+      expect(origin.network.status().connections).toMatchObject([{ peer: relay.network.self }]);
+      expect(events).toMatchObject([{ kind: "connected", peer: newcomer.network.self }]);
+    });
+
+    it("leaves a direct dial to fail, even at a circuit address", async () => {
+      const { mesh, origin, relay, target, echo } = await startChain();
+      await settle(mesh, echo());
+      const [address] = relay.network.status().addresses;
+      origin.addressBook.add(target.network.self, [`${address}/p2p-circuit`]);
+      expect(await settle(mesh, dial(origin, target))).toMatchObject({ outcome: "unreachable" });
+    });
+
+    it("follows the introductions of its two ends", async () => {
+      const asked: NodeId[] = [];
+      const { mesh, origin, target, echo } = await startChain({
+        introduce: async (_, send) => void (await send(NOTHING)),
+        answer: async (from) => {
+          asked.push(from);
+          return NOTHING;
+        },
+      });
+      asked.length = 0;
+      await settle(mesh, echo());
+      expect(asked.toSorted()).toEqual([origin.network.self, target.network.self].toSorted());
+    });
+
+    it("takes the direct link once that has healed, and its circuit closes", async () => {
+      const { mesh, members, origin, relay, target, echo } = await startChain();
+      const isCarrying = () =>
+        [origin, target].map(({ network }) => relay.network.carriesCircuit(network.self));
+      await settle(mesh, echo());
+      expect(isCarrying()).toEqual([true, true]);
+      await members.connect(origin, target);
+      await until(mesh, () => !isCarrying().includes(true));
+      await settle(mesh, echo());
+      expect(origin.sent.at(-1)).toBe("test.echo");
+    });
+
+    it("finds a relay whose own circuit to the target is still open", async () => {
+      const { mesh, members, origin, relay, target } = await startChain();
+      await settle(mesh, target.circuits.reserve(relay.network.self));
+      await settle(mesh, origin.circuits.dial(relay.network.self, target.network.self));
+      await members.connect(origin, target);
+      const far = await members.add("far");
+      await members.connect(far, origin);
+      expect(text(await settle(mesh, ask(far, target, "test.echo", bytes("hello"))))).toBe("hello");
+    });
+
+    it("fails when the relay stops before the response", async () => {
+      const { mesh, origin, relay, target } = await startChain();
+      const handler = handleForEver(target, "test.wait");
+      const failure = ask(origin, target, "test.wait").catch((error: unknown) => error);
+      await until(mesh, () => handler.started === 1);
+      await settle(mesh, relay.network.stop());
+      expect(await settle(mesh, failure)).toMatchObject({ code: "UNAVAILABLE" });
+      await until(mesh, () => handler.count === 1);
     });
 
     it("fails with the handler's error and its details", async () => {
@@ -208,90 +278,51 @@ export function describeRelayContract(name: string, make: () => Promise<Contract
       expect(origin.sent).toEqual([]);
     });
 
-    it.each([
-      ["the relay has revoked the origin", "relay", "origin"],
-      ["the relay has revoked the target", "relay", "target"],
-      ["the target has revoked the origin", "target", "origin"],
-      ["the target has revoked the relay", "target", "relay"],
-      ["the origin has revoked the target", "origin", "target"],
-      ["the origin has revoked the relay", "origin", "relay"],
-    ] as const)("does not run once %s", async (_, judge, outcast) => {
+    it.each(REVOCATIONS)("does not run once %s", async (_, judge, outcast) => {
       const chain = await startChain();
       const { mesh, origin, target, echo } = chain;
       const runs = countRuns(target);
       await settle(mesh, echo());
-      chain[judge].revoked.add(chain[outcast].network.self);
+      chain[judge].revoke(chain[outcast]);
       // The first request has an open route, and the second looks for a new one.
       await errorOf(mesh, ask(origin, target, "test.count"));
       await errorOf(mesh, ask(origin, target, "test.count"));
       expect(runs.count).toBe(0);
     });
 
-    it("runs once, even if the relay delivers it twice", async () => {
-      const { mesh, origin, relay, target, echo } = await startChain();
-      const runs = countRuns(target);
-      await settle(mesh, echo());
-      relay.onForward = (forward) => (request) => forward(request).then(() => forward(request));
-      expect(await errorOf(mesh, ask(origin, target, "test.count"))).toMatchObject({ code: "UNAVAILABLE" });
-      expect(runs.count).toBe(1);
+    it.each(["relay.reach", "relay.prepare"])("is refused if %s is malformed", async (method) => {
+      const { mesh, origin, relay } = await startChain();
+      for (const payload of [NOTHING, bytes("{}"), new Uint8Array(40), new Uint8Array(40).fill(255)]) {
+        expect(await errorOf(mesh, ask(origin, relay, method, payload))).toMatchObject({
+          code: "INVALID_ARGUMENT",
+        });
+      }
+    });
+  });
+
+  describe(`a circuit on ${name}`, () => {
+    it("is refused while its target has not reserved", async () => {
+      const { mesh, origin, relay, target } = await startChain();
+      const dialling = origin.circuits.dial(relay.network.self, target.network.self);
+      expect(await errorOf(mesh, dialling)).toMatchObject({ code: "UNAVAILABLE" });
     });
 
-    it("invites no retry if the relay claims to be overloaded, because it may have run", async () => {
-      const { mesh, relay, echo } = await startChain();
-      await settle(mesh, echo());
-      relay.onForward = (forward) => async (request) => {
-        await forward(request);
-        throw new MeshError("RESOURCE_EXHAUSTED", "Too much response data is in flight");
-      };
-      const { code, details } = await errorOf(mesh, echo());
-      expect([code, details.retryAfterMs]).toEqual(["RESOURCE_EXHAUSTED", undefined]);
+    it.each(REVOCATIONS.slice(0, 5))("is refused once %s", async (_, judge, outcast) => {
+      const chain = await startChain();
+      const { mesh, origin, relay, target } = chain;
+      await settle(mesh, target.circuits.reserve(relay.network.self));
+      chain[judge].revoked.add(chain[outcast].network.self);
+      const dialling = origin.circuits.dial(relay.network.self, target.network.self);
+      expect(await errorOf(mesh, dialling)).toMatchObject({ code: "UNAVAILABLE" });
     });
 
-    it("does not run if the relay delivers it after its deadline", async () => {
-      const { mesh, origin, relay, target, echo } = await startChain();
-      const runs = countRuns(target);
-      const startedMs = mesh.clock.monotonic();
-      await settle(mesh, echo());
-      const handshakeMs = mesh.clock.monotonic() - startedMs;
-      const kept = Promise.withResolvers<() => Promise<Uint8Array>>();
-      relay.onForward = (forward) => (request) => {
-        kept.resolve(() =>
-          forward({ from: request.from, payload: request.payload, signal: AbortSignal.any([]) }),
-        );
-        return new Promise(() => {});
-      };
-      await errorOf(mesh, ask(origin, target, "test.count", NOTHING, { timeoutMs: 100 }));
-      // The target counts from the offer's arrival, which gives a request that much longer.
-      await mesh.passTime(handshakeMs + 10);
-      const deliver = await settle(mesh, kept.promise);
-      expect(await errorOf(mesh, deliver())).toMatchObject({ code: "DEADLINE_EXCEEDED" });
-      expect(runs.count).toBe(0);
+    it("is refused if its target was revoked when it reserved", async () => {
+      const { mesh, origin, relay, target } = await startChain();
+      relay.revoked.add(target.network.self);
+      await settle(mesh, target.circuits.reserve(relay.network.self));
+      relay.revoked.clear();
+      const dialling = origin.circuits.dial(relay.network.self, target.network.self);
+      expect(await errorOf(mesh, dialling)).toMatchObject({ code: "UNAVAILABLE" });
     });
-
-    it.each(["offer", "reply", "request", "response"])("fails if the relay changes the %s", async (part) => {
-      const { mesh, relay, echo } = await startChain();
-      if (part === "request" || part === "response") await settle(mesh, echo());
-      const change = (message: Uint8Array) => message.with(message.length - 1, (message.at(-1) ?? 0) ^ 1);
-      relay.onForward = (forward) => async (request) => {
-        // Only once, or a changed request would hide that a changed offer was accepted.
-        relay.onForward = (honest) => honest;
-        return part === "offer" || part === "request"
-          ? forward({ from: request.from, signal: request.signal, payload: change(request.payload) })
-          : change(await forward(request));
-      };
-      expect(await errorOf(mesh, echo())).toMatchObject({ code: "UNAVAILABLE" });
-    });
-
-    it.each(["relay.reach", "relay.forward", "relay.deliver"])(
-      "is refused if %s is malformed",
-      async (method) => {
-        const { mesh, origin, relay } = await startChain();
-        for (const payload of [NOTHING, bytes("{}"), new Uint8Array(40), new Uint8Array(40).fill(255)]) {
-          expect(await errorOf(mesh, ask(origin, relay, method, payload))).toMatchObject({
-            code: "INVALID_ARGUMENT",
-          });
-        }
-      },
-    );
   });
 }

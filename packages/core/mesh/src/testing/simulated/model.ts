@@ -2,7 +2,7 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { ConnectionGater, Introduction, NetworkKeys } from "../../gating/ports.ts";
 import type { Probation } from "../../gating/probation.ts";
-import type { ConnectionReadiness } from "../../gating/readiness.ts";
+import type { ConnectionReadiness, GatedRequests } from "../../gating/readiness.ts";
 import type { GossipMessage } from "../../network.ts";
 import type { PendingRequests } from "../../request-calls.ts";
 import type { LinkDirection } from "./link-direction.ts";
@@ -37,6 +37,7 @@ export interface Peer {
   readonly trust: Trust;
   readonly probation: Probation;
   readonly connections: Connections;
+  readonly requests: GatedRequests;
   readonly listening: boolean;
   readonly requestsUnderWay: number;
   openConnection(remote: Peer, dialler: NodeId, serial: number): Connection;
@@ -68,6 +69,10 @@ export interface Connection {
   readonly outgoing: LinkDirection;
   readonly serials: readonly number[];
   readonly answering: Map<AbortController, SimulatedCall>;
+  /** The circuits that run over it, and close with it. */
+  readonly circuits: Set<{ close(): void }>;
+  /** Until when the other end relays to this one, in monotonic ms. */
+  reservedUntilMs: number;
   readonly introduced: Promise<void>;
   readonly ready: boolean;
 }

@@ -18,6 +18,8 @@ export class SimulatedConnection implements Connection {
   readonly serials: number[];
   /** The requests being answered. */
   readonly answering = new Map<AbortController, SimulatedCall>();
+  readonly circuits = new Set<{ close(): void }>();
+  reservedUntilMs = Number.NEGATIVE_INFINITY;
   /** Resolves when this side's introduction succeeds, and rejects if the connection must not be used. */
   introduced: Promise<void> = Promise.resolve();
   /** True once it has been introduced: it carries requests and gossip from then on. */
@@ -57,5 +59,6 @@ export class SimulatedConnection implements Connection {
     this.calls.failAll(lost);
     for (const cancel of this.answering.keys()) cancel.abort(lost);
     this.answering.clear();
+    for (const circuit of this.circuits) circuit.close();
   }
 }

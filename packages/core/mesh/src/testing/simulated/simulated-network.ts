@@ -2,10 +2,12 @@ import type { Clock, Logger, Random, Unsubscribe } from "@pi-controller/runtime"
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
 import type { Gossip, GossipMessage, Network, NetworkInventory } from "../../network.ts";
+import type { Circuits } from "../../relay/ports.ts";
 import { KeepAliveMonitor } from "./keep-alive-monitor.ts";
 import type { LinkConditions } from "./link-direction.ts";
 import type { Connection, Host, Peer, Trust } from "./model.ts";
 import { PausableClock } from "./pausable-clock.ts";
+import { simulatedCircuits } from "./simulated-circuits.ts";
 import { GossipFlood } from "./simulated-gossip.ts";
 import { SimulatedLinks } from "./simulated-links.ts";
 import type { WireEvent } from "./simulated-packet.ts";
@@ -41,6 +43,7 @@ class SimulatedHost implements Host {
 export interface SimulatedProcess {
   readonly network: Network;
   readonly gossip: Gossip;
+  readonly circuits: Circuits;
   inventory(): NetworkInventory;
   /** Fires nothing while the process is paused. All code in the process must use this clock. */
   readonly clock: Clock;
@@ -86,7 +89,8 @@ export class SimulatedNetwork {
     const peer = new SimulatedPeer({ ...components, clock, hub: this }, host);
     host.peer = peer;
     this.#setState(host, "on");
-    return { network: peer, gossip: peer, clock, inventory: () => peer.inventory() };
+    const circuits = simulatedCircuits(this, peer);
+    return { network: peer, gossip: peer, circuits, clock, inventory: () => peer.inventory() };
   }
 
   /** Where the machine of this id can be dialled. */

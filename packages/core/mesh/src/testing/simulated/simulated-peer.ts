@@ -3,7 +3,12 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../../address-book.ts";
 import { openGater } from "../../gating/ports.ts";
 import { Probation } from "../../gating/probation.ts";
-import { gatedRequests, INTRODUCTION_METHOD, notAllowed } from "../../gating/readiness.ts";
+import {
+  type GatedRequests,
+  gatedRequests,
+  INTRODUCTION_METHOD,
+  notAllowed,
+} from "../../gating/readiness.ts";
 import {
   type DialResult,
   type DialTarget,
@@ -60,6 +65,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
   readonly trust: Trust;
   readonly probation: Probation;
   readonly connections: PeerConnections;
+  readonly requests: GatedRequests;
   readonly #addressBook: AddressBook;
   readonly #hub: Hub;
   readonly #handlers: RequestHandlers;
@@ -82,8 +88,8 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     this.probation = new Probation({ ...this.trust, clock });
     this.connections = new PeerConnections({ ...this.trust, addressBook, clock, links: hub.links }, this);
     this.#handlers = new RequestHandlers(components);
-    const requests = gatedRequests({ ...this.trust, clock }, this.#handlers);
-    this.#incoming = new IncomingRequests({ wire: hub.wire, requests });
+    this.requests = gatedRequests({ ...this.trust, clock }, this.#handlers);
+    this.#incoming = new IncomingRequests({ wire: hub.wire, requests: this.requests });
     this.#onError = (error) => components.logger.error({ error }, "A network listener failed");
     this.#events = new Emitter(this.#onError);
   }

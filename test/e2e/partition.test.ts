@@ -10,7 +10,6 @@ import { DEFAULT_DETECTOR } from "../support/failure-detector.ts";
 import { startMeshOn } from "../support/hosts.ts";
 import { Ethernet, type Host } from "../support/namespaces.ts";
 import { allSee, Cleanup, type PeerProcess } from "../support/peer-process.ts";
-import { hasSecretAlone } from "../support/secret-epochs.ts";
 import { waitFor } from "../support/wait.ts";
 
 /** Long enough for a busy machine to write to the pin before it expires. */
@@ -107,9 +106,8 @@ describe.skipIf(skipWithout(capabilities.namespaces))("a mesh with one node's ca
       await expect.poll(async () => (await far.mesh()).partition).toBeNull();
     });
 
-    it("delivers the revocation and the new mesh secret to the node that was cut off", async () => {
+    it("delivers the revocation to the node that was cut off", async () => {
       expect(await listsSpare(far)).toBe(false);
-      for (const peer of [near, owner, far]) await hasSecretAlone(cleanup, peer, 2);
     });
 
     it("rejects a write by the pin's former holder", async () => {

@@ -252,14 +252,14 @@ describe("the peer protocols of a member", () => {
   it("respond only to members, not to outsiders with or without the network key", async () => {
     const methods = names("request");
     expect(methods.length).toBeGreaterThan(3);
-    const { meshSecret, privateKey, trust } = card;
+    const { networkKey, privateKey, trust } = card;
     const refused = Object.fromEntries(methods.map((method) => [method, "UNAVAILABLE"]));
     expect(await codesOf({})).toEqual(refused);
-    expect(await codesOf({ meshSecret })).toEqual(refused);
+    expect(await codesOf({ networkKey })).toEqual(refused);
     expect(await codesOf({ privateKey })).toEqual(refused);
     // With both, and with the introduction, every method is reachable.
     const introduction = trustIntroduction({ trust });
-    const reached = await codesOf({ meshSecret, privateKey, introduction });
+    const reached = await codesOf({ networkKey, privateKey, introduction });
     expect(Object.values(reached)).not.toContain("UNAVAILABLE");
     expect(Object.values(reached)).not.toContain("UNIMPLEMENTED");
     // Membership is not enough for pins: each request must prove on whose behalf it is made.
@@ -267,12 +267,12 @@ describe("the peer protocols of a member", () => {
   });
 
   it("gossip only with members", async () => {
-    const { meshSecret, privateKey, trust } = card;
+    const { networkKey, privateKey, trust } = card;
     expect(names("gossip").length).toBeGreaterThan(2);
     const introduction = trustIntroduction({ trust });
-    expect(await hears({ meshSecret, privateKey, introduction }, PATIENCE_MS)).toBe(true);
+    expect(await hears({ networkKey, privateKey, introduction }, PATIENCE_MS)).toBe(true);
     expect(await hears({}, 2_000)).toBe(false);
-    expect(await hears({ meshSecret }, 2_000)).toBe(false);
+    expect(await hears({ networkKey }, 2_000)).toBe(false);
     await waitFor("nobody is connected", async () => (await member.mesh()).connections.length === 0);
   });
 

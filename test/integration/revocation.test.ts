@@ -19,7 +19,7 @@ import {
 import { atTime } from "../support/fake-time.ts";
 import { enrolMesh, knowsApis, startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
-import { connectionsOf, cutEverywhere, epochsOf, expectWiped, trustOf } from "../support/revocations.ts";
+import { connectionsOf, cutEverywhere, expectWiped, trustOf } from "../support/revocations.ts";
 import { copyCard, Rogue, readCard } from "../support/stolen-card.ts";
 import { waitFor } from "../support/wait.ts";
 
@@ -27,7 +27,7 @@ const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
 
 describe("a revoked peer", () => {
-  it("loses its connections, sessions and tokens, while the others rotate the mesh secret", async () => {
+  it("loses its connections, sessions and tokens, while the others stay connected", async () => {
     const [first, second, victim] = await startMesh(cleanup, 3);
     const peers = [first, second];
     const node = await nodeOf(victim);
@@ -48,7 +48,6 @@ describe("a revoked peer", () => {
     });
     for (const bearer of [own, bearerOf(jwt.token)]) expect(await statusWith(second, bearer)).toBe(200);
     expect(await statusWith(victim, { cookie })).toBe(200);
-    const before = epochsOf(trustOf(cleanup, first));
     const survivor = await nodeOf(second);
     const connectedSince = async () =>
       (await first.mesh()).connections
@@ -73,17 +72,6 @@ describe("a revoked peer", () => {
     expect(await statusWith(victim, { cookie })).toBe(403);
     expectWiped(victim.dataDirectory, node);
 
-    // All others get a new secret automatically, and stay connected.
-    const epoch = Math.max(...Object.values(before)) + 1;
-    await waitFor(
-      "both have the next mesh secret",
-      async () =>
-        peers.every((peer) => Object.values(epochsOf(trustOf(cleanup, peer))).every((is) => is === epoch)),
-      { everyMs: 250 },
-    );
-    expect(Object.keys(epochsOf(trustOf(cleanup, first))).sort()).toEqual(
-      [await nodeOf(first), await nodeOf(second)].sort(),
-    );
     await allSee(peers, ["pi-a", "pi-b"], "alive");
     const { items } = (await first.request("/api/v2/events?type=cluster.node.failed")).body as EventPage;
     expect(items.map(({ node: about }) => about)).not.toContain(survivor);
@@ -135,7 +123,7 @@ describe("a revoked peer", () => {
     expect(await connectionsOf(back)).not.toContain(card.node);
     for (let count = 0; count < 3; count++) expect(await rogue.connect()).toEqual(["unreachable"]);
     expect(rogue.stranger.network.status().connections).toEqual([]);
-    expect(epochsOf(trustOf(cleanup, back))).not.toHaveProperty(card.node);
+    expect(trustOf(cleanup, back).members.has(card.node)).toBe(false);
     await allSee([first, back], ["pi-a", "pi-b"], "alive");
   });
 

@@ -253,7 +253,7 @@ it("no secret appears in any log, event, document, file, metric or response", as
 
   // Secrets stored on the card, some of which only the admin's password unseals.
   const card = await readCard(cleanup, copyCard(cleanup, first));
-  keep("mesh secret", toBase64Url(card.meshSecret));
+  keep("network key", toBase64Url(card.networkKey));
   keep("identity of the first", toBase64Url(card.privateKey.raw.subarray(0, 32)), ["pi-a: /identity.key"]);
   const keyring = passwordKeyring({
     trust: card.trust,
@@ -283,6 +283,10 @@ it("no secret appears in any log, event, document, file, metric or response", as
   expect(places.get("answers")?.includes("# TYPE ")).toBe(true);
   expect(places.get("event stream 1")?.includes("security.user.changed")).toBe(true);
   expect(places.get("log of pi-b")?.includes('"level":"debug"')).toBe(true);
+
+  // The network key is derived from the signature of the genesis, which is stored but must never be shown.
+  const stores = [...places.keys()].filter((place) => /: \/(trust\.db|documents\/)/.test(place));
+  keep("signature of the genesis", card.trust.envelopes(["genesis"])[0]?.signatures[0]?.value, stores);
 
   const leaks: string[] = [];
   for (const [what, { mayBeIn, value }] of secrets) {

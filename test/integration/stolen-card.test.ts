@@ -145,7 +145,7 @@ async function graffiti(): Promise<void> {
 
 async function temporaryNode() {
   const privateKey = await temporaryKey();
-  const { network } = await startStranger(cleanup, { privateKey, meshSecret: card.meshSecret });
+  const { network } = await startStranger(cleanup, { privateKey, networkKey: card.networkKey });
   return { node: network.self, privateKey, network };
 }
 
@@ -217,7 +217,7 @@ describe("a thief with the card of a node cannot", () => {
     await graffiti();
     expect(await first.stateOf(second.name)).toBe("alive");
     // A peer that dials the second node does not accept the thief in its place either.
-    const dialler = await startStranger(cleanup, { meshSecret: card.meshSecret });
+    const dialler = await startStranger(cleanup, { networkKey: card.networkKey });
     const [own = ""] = rogue.stranger.network.status().addresses;
     const posed = multiaddr(own.split("/p2p/")[0] ?? "").toString();
     dialler.addressBook.add(await nodeOf(second), [`${posed}/p2p/${await nodeOf(second)}`]);

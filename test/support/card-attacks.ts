@@ -141,7 +141,7 @@ export async function isLetIn(
   victims: Rogue["victims"],
   privateKey: StolenCard["privateKey"],
 ): Promise<boolean> {
-  const { addressBook, network } = await startStranger(cleanup, { privateKey, meshSecret: card.meshSecret });
+  const { addressBook, network } = await startStranger(cleanup, { privateKey, networkKey: card.networkKey });
   const outcomes = [];
   for (const { node, address } of victims) {
     addressBook.add(node, [address]);

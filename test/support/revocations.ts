@@ -19,11 +19,6 @@ export function trustOf(cleanup: Cleanup, peer: PeerProcess): TrustView {
   return trust.view;
 }
 
-/** The epoch of each member's mesh secret, by node. */
-export function epochsOf(view: TrustView): Record<string, number> {
-  return Object.fromEntries([...view.meshSecrets].map(([node, { epoch }]) => [node, epoch]));
-}
-
 export async function connectionsOf(peer: PeerProcess): Promise<string[]> {
   return (await peer.mesh()).connections.map(({ node }) => node);
 }

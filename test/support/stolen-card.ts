@@ -2,15 +2,14 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Documents, levelStore } from "@pi-controller/document";
-import { discoveryTag } from "@pi-controller/mesh";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { silentLogger, systemClock, systemRandom } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import {
   type Envelope,
   keyOf,
-  MeshSecrets,
   type NodeKey,
+  networkKeyOf,
   newSeed,
   nodeKeyOf,
   type SigningKey,
@@ -35,7 +34,7 @@ export interface StolenCard {
   readonly nodeKey: NodeKey;
   readonly privateKey: Awaited<ReturnType<typeof loadOrCreateIdentity>>["privateKey"];
   readonly trust: Trust;
-  readonly meshSecret: Uint8Array;
+  readonly networkKey: Uint8Array;
 }
 
 /** Copies the data of a peer, which must be stopped. */
@@ -52,13 +51,8 @@ export async function readCard(cleanup: Cleanup, directory: string): Promise<Sto
   if (store === undefined) throw new Error("There is no mesh on this card");
   const common = { clock: systemClock(), logger: silentLogger };
   const trust = Trust.load({ ...common, store }, { buildDateMs: 0 });
-  const secrets = new MeshSecrets({ ...common, trust, node: nodeKey, store }, { tagOf: discoveryTag });
-  await secrets.start();
-  const meshSecret = secrets.accepted()[0];
-  if (meshSecret === undefined) throw new Error("A member has the mesh secret");
-  await secrets.stop();
   cleanup.add(() => trust.close());
-  return { directory, node, nodeKey, privateKey, trust, meshSecret };
+  return { directory, node, nodeKey, privateKey, trust, networkKey: networkKeyOf(trust) };
 }
 
 /** A malicious member, which can send, write and admit anything. */
@@ -79,9 +73,9 @@ export class Rogue {
     card: StolenCard,
     victims: readonly { readonly node: NodeId; readonly address: string }[],
   ): Promise<Rogue> {
-    const { meshSecret, privateKey, trust } = card;
+    const { networkKey, privateKey, trust } = card;
     const introduction = trustIntroduction({ trust });
-    const stranger = await startStranger(cleanup, { meshSecret, privateKey, introduction });
+    const stranger = await startStranger(cleanup, { networkKey, privateKey, introduction });
     const { network, gossip } = stranger;
     const documents = new Documents({
       network,

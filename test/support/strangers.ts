@@ -16,8 +16,8 @@ type PrivateKey = Awaited<ReturnType<typeof temporaryKey>>;
 export interface StrangerOptions {
   /** The stream protocols that it speaks are named after it: `mesh` of members, `pending` of unclaimed peers. */
   readonly meshName?: "mesh" | "pending";
-  /** The network cipher of the mesh; none when left out. */
-  readonly meshSecret?: Uint8Array;
+  /** The key of the network cipher; none when left out. */
+  readonly networkKey?: Uint8Array;
   /** Its identity; an unknown one by default. */
   readonly privateKey?: PrivateKey;
   readonly introduction?: Introduction;
@@ -34,7 +34,7 @@ export interface Stranger {
 /** Starts a node that supports all peer protocols and accepts every connection. */
 export async function startStranger(cleanup: Cleanup, options: StrangerOptions = {}): Promise<Stranger> {
   const addressBook = new AddressBook();
-  const { introduction, meshSecret } = options;
+  const { introduction, networkKey } = options;
   const ports = libp2pNetwork(
     {
       privateKey: options.privateKey ?? (await temporaryKey()),
@@ -43,9 +43,7 @@ export async function startStranger(cleanup: Cleanup, options: StrangerOptions =
       gater: openGater,
       logger: silentLogger,
       ...(introduction === undefined ? {} : { introduction: withEmptySignOfLife(introduction) }),
-      ...(meshSecret === undefined
-        ? {}
-        : { networkKeys: { accepted: () => [meshSecret], dialling: () => meshSecret } }),
+      networkKey,
     },
     { listen: ["/ip4/127.0.0.1/tcp/0"], meshName: options.meshName ?? "mesh", maxConnections: 20 },
   );

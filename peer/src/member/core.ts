@@ -208,12 +208,11 @@ function servicesInStartOrder(
   state: MeshState & { readonly guard: Service },
   features: readonly Feature[],
 ): Service[] {
-  const { component, eventLog, network, nodeKey, secrets, trust } = components;
+  const { component, eventLog, network, nodeKey, trust } = components;
   return [
     // It has been open since it was loaded, and is closed last.
     { name: "trust database", start: async () => {}, stop: async () => trust.close() },
     state.time,
-    secrets,
     eventLog,
     state.documents,
     ...features.flatMap(({ storageServices = [] }) => storageServices),
@@ -234,8 +233,6 @@ function servicesInStartOrder(
     state.metrics,
     state.membership,
     network,
-    state.rollover,
-    state.olderSecrets,
     state.roster,
     ...features.flatMap(({ safetyServices = [] }) => safetyServices),
     state.watch,

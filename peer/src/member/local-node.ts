@@ -2,14 +2,13 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { stateValue } from "@pi-controller/feature/state";
-import { type ConnectionGater, discoveryTag, type SelfReportSigner } from "@pi-controller/mesh";
+import { type ConnectionGater, type SelfReportSigner } from "@pi-controller/mesh";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import type { Clock } from "@pi-controller/runtime";
 import { accessModelOf, type NodeId } from "@pi-controller/schema";
 import {
   type ClockMachine,
   clockNoteSchema,
-  MeshSecrets,
   memberGater,
   type NodeKey,
   nodeKeyOf,
@@ -38,7 +37,6 @@ export interface LocalNode {
   readonly trust: Trust;
   readonly clockMachine: ClockMachine;
   readonly gater: ConnectionGater;
-  readonly secrets: MeshSecrets;
 }
 
 export const clockNoteFormat = stateValue(clockNoteSchema);
@@ -67,10 +65,6 @@ export async function loadLocalNode(
     },
   );
   const gater = memberGater(trust, self);
-  const secrets = new MeshSecrets(
-    { ...component("trust"), trust, node: nodeKey, store },
-    { tagOf: discoveryTag },
-  );
   const runId = randomBytes(16).toString("hex");
   const clockMachine = clockMachineOf(clock, clockNote, platform);
   return {
@@ -84,7 +78,6 @@ export async function loadLocalNode(
     trust,
     clockMachine,
     gater,
-    secrets,
   };
 }
 

@@ -36,10 +36,7 @@ import {
 import {
   type ClockMachine,
   createTrustNews,
-  type MeshSecrets,
   type NodeKey,
-  OlderSecrets,
-  secretRollover,
   TimeConfirmation,
   type Trust,
   type TrustNews,
@@ -67,7 +64,6 @@ export interface MeshStateComponents
   readonly sampleOverload?: (() => boolean) | undefined;
   readonly trust: Trust;
   readonly clockMachine: ClockMachine;
-  readonly secrets: MeshSecrets;
   readonly documentStore: Store;
   readonly eventLog: EventLog;
 }
@@ -95,8 +91,6 @@ interface Replication {
   readonly documents: Documents;
   readonly replicator: TrustReplicator;
   readonly news: TrustNews;
-  readonly rollover: Service;
-  readonly olderSecrets: Service;
   readonly events: Events;
   readonly eventCatchUp: Service;
   readonly metrics: MetricsExchange;
@@ -205,7 +199,7 @@ function createReplication(
   { bootEpoch, metricsHistoryPoints, recover, toleratedStallMs }: MeshStateOptions,
   isNeeded: (peer: NodeId) => boolean,
 ): Replication {
-  const { component, gater, gossip, network, nodeKey, secrets, signer, trust } = components;
+  const { component, gater, gossip, network, signer, trust } = components;
   const siteOfNode = (id: NodeId): string => siteOf(documents.mesh.collection(nodesCollection).get(id));
   const membership = new Membership(
     {
@@ -242,15 +236,13 @@ function createReplication(
     ...(trust.view.members.size > 1 && { caughtUp: documents.synced }),
   });
   const news = createTrustNews({ trust, network });
-  const rollover = secretRollover({ ...component("trust"), trust, secrets, node: nodeKey, document });
-  const olderSecrets = new OlderSecrets({ ...component("trust"), trust, secrets, node: nodeKey, network });
   const events = createEvents(components, membership, bootEpoch);
   const metrics = createMetricsExchange(components, membership, {
     bootEpoch,
     historyPoints: metricsHistoryPoints,
     membersAtStart: trust.view.members.size,
   });
-  return { membership, documents, replicator, news, rollover, olderSecrets, ...events, metrics };
+  return { membership, documents, replicator, news, ...events, metrics };
 }
 
 function createEvents(

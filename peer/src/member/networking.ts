@@ -27,7 +27,7 @@ export interface NetworkingComponents {
   readonly openNetwork: Platform["openNetwork"] | undefined;
   /** Limit on inbound connections. */
   readonly maxConnections: number;
-  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "secrets" | "self" | "trust">;
+  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "self" | "trust">;
   /** Called only after the member is assembled. */
   readonly identity: () => Pick<IdentityCheck, "introduction" | "meet">;
   /** Called only after the member is assembled. */
@@ -54,7 +54,7 @@ export interface Networking {
 /** Creates a member's libp2p network and mDNS discovery. Opens no sockets. */
 export function createNetworking(config: Config, components: NetworkingComponents): Networking {
   const { apiUrls, component, identity, members, openNetwork = libp2pNetwork } = components;
-  const { gater, privateKey, runId, secrets, self, trust } = components.node;
+  const { gater, privateKey, runId, self, trust } = components.node;
   const networkKey = networkKeyOf(trust);
   const addressBook = new AddressBook();
   const introduction: Introduction = {
@@ -68,7 +68,7 @@ export function createNetworking(config: Config, components: NetworkingComponent
       addressBook,
       gater,
       introduction,
-      networkKeys: secrets,
+      networkKey,
     },
     {
       listen: meshHosts(config).map((address) => multiaddrOf(address, config.meshPort)),

@@ -67,10 +67,7 @@ import { observeWitnesses, witnessesOf } from "./witnesses.ts";
 
 export interface MemberSecurityComponents
   extends CoreParts,
-    Pick<
-      MemberEnrolmentComponents,
-      "addressBook" | "discovery" | "nodeKey" | "onGone" | "secrets" | "trust"
-    > {
+    Pick<MemberEnrolmentComponents, "addressBook" | "discovery" | "nodeKey" | "onGone" | "trust"> {
   readonly context: StageContext;
   readonly spillFiles: SpillFiles;
   readonly network: Network;
@@ -116,7 +113,7 @@ export interface MemberSecurity extends CoreSecurity, Pick<Authentication, "obse
 
 /** Assembles a member's authentication, authorisation, certificates, enrolment and audit log. Starts nothing. */
 export function createMemberSecurity(config: Config, components: MemberSecurityComponents): MemberSecurity {
-  const { context, featurePorts, features, nodeKey, roster, secrets, trust } = components;
+  const { context, featurePorts, features, nodeKey, roster, trust } = components;
   const { component } = context;
   const { node } = nodeKey;
   const nameOf = (id: NodeId) => roster.nameOf(id);
@@ -135,7 +132,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     validSignatures: () => validSignatures(features(), component("users").logger),
     // Signs what has been waiting for the authority key; usually nothing.
     async onAuthorityUnlocked(key) {
-      await publishOverdue(trust, secrets, key);
+      await publishOverdue(trust, key);
       await certifyListed(key);
       await dropSpentTokenAuthorities(trust, key);
     },

@@ -250,7 +250,7 @@ export class MemberStage implements Stage {
 
   #createCore(storage: MemberStorage): MemberCore<MemberSecurity, MemberPorts> {
     const { component, keys, memory, version } = this.#context;
-    const { bootEpoch, gater, nodeKey, privateKey, secrets, signer, startedAtMs, trust } = this.#node;
+    const { bootEpoch, gater, nodeKey, privateKey, signer, startedAtMs, trust } = this.#node;
     const { addressBook, discovery, gossip, network } = this.#networking;
     const { join, name, recover, toleratedStallSeconds } = this.#config;
     return createMemberCore(
@@ -269,7 +269,6 @@ export class MemberStage implements Stage {
         discovery,
         sampleOverload: overloadSampler(component("membership").clock),
         trust,
-        secrets,
         clockMachine: this.#node.clockMachine,
         board: this.#hardware.board,
         card: this.#hardware.card,
@@ -298,7 +297,7 @@ export class MemberStage implements Stage {
   }
 
   #createSecurity(parts: CoreParts): MemberSecurity {
-    const { nodeKey, secrets, trust } = this.#node;
+    const { nodeKey, trust } = this.#node;
     const { addressBook, network, pendingDiscovery } = this.#networking;
     return createMemberSecurity(this.#config, {
       ...parts,
@@ -307,7 +306,6 @@ export class MemberStage implements Stage {
       nodeKey,
       network,
       addressBook,
-      secrets,
       discovery: pendingDiscovery,
       spillFiles: this.#spillFiles,
       features: () => this.#core.features,

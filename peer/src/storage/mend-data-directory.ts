@@ -96,7 +96,6 @@ async function readAll(directory: string): Promise<void> {
   const store = TrustStore.open(directory);
   try {
     store?.statements();
-    store?.secrets();
     store?.lastSeenMs();
   } finally {
     await store?.close();

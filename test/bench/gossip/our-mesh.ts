@@ -26,7 +26,7 @@ export class OurMesh implements GossipMesh {
           addressBook,
           clock: systemClock(),
           gater: openGater,
-          networkKeys: { dialling: () => networkKey, accepted: () => [networkKey] },
+          networkKey,
           logger: silentLogger,
         },
         { listen: ["/ip4/127.0.0.1/tcp/0"], meshName: "bench", maxConnections: 100 },

@@ -1,10 +1,10 @@
 import { Documents } from "@pi-controller/document";
 import { type DiskSnapshot, SimulatedStore } from "@pi-controller/document/simulated";
-import { AddressBook, discoveryTag } from "@pi-controller/mesh";
+import { AddressBook } from "@pi-controller/mesh";
 import { EnforcedSettings } from "@pi-controller/pins/testing";
 import { selfRegistration } from "@pi-controller/roster";
 import { silentLogger } from "@pi-controller/runtime";
-import { MeshSecrets, secretRollover, Trust, TrustReplicator } from "@pi-controller/trust";
+import { Trust, TrustReplicator } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";
 import { sealOf } from "../../../peer/src/member/own-seal.ts";
 import { simulatedPi } from "../../simulation/world/compose-peer.ts";
@@ -17,15 +17,9 @@ type Content = DiskSnapshot["content"];
 const MESH = "mesh";
 const STORAGE = "storage";
 
-/** Trust state that is the same for all machines. */
-interface Common {
-  readonly trust: Trust;
-  readonly secrets: MeshSecrets;
-}
-
 /**
- * Writes to the machines' disks what they would hold after all had run and met. Each one registers itself and its mesh
- * secret in isolation, the first one records the members, and then all receive everyone's writes.
+ * Writes to the machines' disks what they would hold after all had run and met. Each one registers itself
+ * in isolation, the first one records the members, and then all receive everyone's writes.
  *
  * @returns the size in bytes of the mesh document and of all others
  */
@@ -35,10 +29,9 @@ export async function prepareDisks(
 ): Promise<{ readonly meshBytes: number; readonly nodeBytes: number }> {
   const [first] = machines;
   if (first === undefined) throw new RangeError("A mesh has a machine at least");
-  const common = await commonOf(world, first);
-  for (const machine of machines) await register(world, machine, common);
-  await common.secrets.stop();
-  await common.trust.close();
+  const trust = trustOf(world, first);
+  for (const machine of machines) await register(world, machine, trust);
+  await trust.close();
   const own = machines.map(({ disk }) => disk.logs);
   const mesh = mergeUpdates(own.flatMap((logs) => [...(logs.get(MESH) ?? [])]));
   const nodes = own.flatMap((logs) => [...logs].filter(([log]) => log !== MESH && log !== STORAGE));
@@ -67,21 +60,15 @@ function bytesOf(entries: readonly Uint8Array[]): number {
   return entries.reduce((sum, { length }) => sum + length, 0);
 }
 
-async function commonOf(world: World, { node, trustDisk }: SimulatedMachine): Promise<Common> {
+function trustOf(world: World, { trustDisk }: SimulatedMachine): Trust {
   const { clock } = world;
   const store = trustDisk.open();
   if (store === undefined) throw new Error("Each machine belongs to the mesh");
-  const trust = Trust.load({ clock, logger: silentLogger, store }, { buildDateMs: 0 });
-  const secrets = new MeshSecrets(
-    { logger: silentLogger, trust, node: node.key, store },
-    { tagOf: discoveryTag },
-  );
-  await secrets.start();
-  return { trust, secrets };
+  return Trust.load({ clock, logger: silentLogger, store }, { buildDateMs: 0 });
 }
 
 /** As a machine does that starts for the first time, under a name of its own. */
-async function register(world: World, machine: SimulatedMachine, { secrets, trust }: Common): Promise<void> {
+async function register(world: World, machine: SimulatedMachine, trust: Trust): Promise<void> {
   const { clock } = world;
   machine.boardSeed = machine.index;
   const random = world.random(`registration ${machine.index}`);
@@ -115,18 +102,16 @@ async function register(world: World, machine: SimulatedMachine, { secrets, trus
     },
   );
   const trusted = { ...common, trust, document: documents.mesh };
-  const rollover = secretRollover({ ...trusted, secrets, node: machine.node.key });
   const replicator = new TrustReplicator(trusted);
   const { signal } = new AbortController();
   for (const service of [documents, network, registration]) await service.start(signal);
   await done.promise;
   // What features write at their first start. Otherwise all peers would write it at once, and send it to all others.
   await new EnforcedSettings({ own: documents.own, seal: sealOf(machine.node.privateKey) }).mark();
-  await rollover.start(new AbortController().signal);
   // It records all missing entries, after a short delay.
   if (machine.index === 0) await replicator.start();
   if (machine.index === 0) await clock.advance(60_000);
-  for (const service of [rollover, registration]) await service.stop();
+  await registration.stop();
   if (machine.index === 0) await replicator.stop();
   await documents.stop();
   world.hub.kill(machine.id);

@@ -97,7 +97,7 @@ export class TrustHolds implements Invariant {
     const members = runningMembers(world);
     const [first] = members;
     if (first === undefined) return;
-    yield* differences(world, first, members);
+    yield* differences(first, members);
     for (const { machine, peer } of members) {
       const { documents, membership, trust } = peer.core;
       const roster = documents.mesh.collection(nodesCollection);
@@ -120,13 +120,8 @@ export class TrustHolds implements Invariant {
 }
 
 /** Describes where members disagree. */
-function* differences(
-  world: World,
-  first: RunningMember,
-  members: readonly RunningMember[],
-): Iterable<string> {
+function* differences(first: RunningMember, members: readonly RunningMember[]): Iterable<string> {
   const { trust } = first.peer.core;
-  const isWhole = [...trust.view.members.keys()].every((id) => world.machine(id)?.isRunning === true);
   for (const { machine, peer } of members) {
     if (peer.core.trust.hash !== trust.hash) {
       const keys = [...trust.statements()]
@@ -134,12 +129,6 @@ function* differences(
         .map(({ key }) => key);
       yield `${machine.name} and ${first.machine.name} differ in statements, as ${keys[0]} (${keys.length})`;
     }
-    const { newest } = peer.secrets;
-    const same = newest?.tag === first.peer.secrets.newest?.tag;
-    if (!same) yield `${machine.name} has another mesh secret than ${first.machine.name}`;
-    if (peer.secrets.contested) yield `${machine.name} knows of two secrets of one epoch`;
-    const kept = peer.secrets.accepted().length;
-    if (isWhole && kept !== 1) yield `${machine.name} keeps ${kept} mesh secrets`;
   }
 }
 

@@ -23,7 +23,7 @@ interface Intruder {
 
 /**
  * Non-members on the local network dial members and send them requests and messages. One knows nothing, and one has the
- * mesh secret. None of it may have any effect.
+ * network key. None of it may have any effect.
  */
 export class Intruders implements Workload {
   readonly name = "intruders";
@@ -39,8 +39,8 @@ export class Intruders implements Workload {
     const random = world.random("intruders");
     this.#random = random;
     const intruders = [
-      intrude(world, "intruder", []),
-      intrude(world, "thief", [world.founding.meshSecret.secret]),
+      intrude(world, "intruder", new Uint8Array(32)),
+      intrude(world, "thief", world.founding.networkKey),
     ];
     const step = () => {
       this.#timer = world.clock.setTimer(step, this.#options.intervalMs);
@@ -58,7 +58,7 @@ export class Intruders implements Workload {
   /** Never rejects. */
   async #attack(world: World, intruder: Intruder, { machine, peer }: RunningMember): Promise<void> {
     const addresses = [world.hub.addressOf(machine.id)];
-    // The dial itself succeeds for an intruder with the secret, whom the member puts on probation.
+    // The dial itself succeeds for an intruder with the key, whom the member puts on probation.
     await intruder.network.dial({ addresses }, DIAL_TIMEOUT_MS);
     const { methods, topics } = peer.inventory();
     const asked = methods.map(async (method) => {
@@ -80,15 +80,14 @@ export class Intruders implements Workload {
   }
 }
 
-/** @param keys of the network cipher that the intruder knows */
-function intrude(world: World, name: string, keys: readonly Uint8Array[]): Intruder {
+function intrude(world: World, name: string, networkKey: Uint8Array): Intruder {
   const { node: id } = testNode(name);
   const addressBook = new AddressBook();
   for (const { id: member } of world.machines) addressBook.add(member, [world.hub.addressOf(member)]);
   const { gossip, network } = world.hub.createPeer(id, {
     addressBook,
     logger: silentLogger,
-    networkKeys: { accepted: () => keys, dialling: () => keys[0] },
+    networkKey,
   });
   void network.start(new AbortController().signal);
   return { id, network, publish: (topic, payload) => gossip.publish(topic, payload) };

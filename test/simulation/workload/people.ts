@@ -48,10 +48,8 @@ export function admin(world: World): Acting {
 
 /** Like an admin's login, signs whatever is waiting for the authority. Rejects if publishing fails. */
 export async function logIn(world: World, { peer }: RunningMember): Promise<number> {
-  const { core, secrets } = peer;
-  const { contested, newest } = secrets;
-  const { trust } = core;
-  const overdue = await overdueStatements(trust, trust.view, world.founding.authority, newest, contested);
+  const { trust } = peer.core;
+  const overdue = await overdueStatements(trust, trust.view, world.founding.authority);
   if (overdue.length > 0) await trust.publish(overdue);
   return overdue.length;
 }

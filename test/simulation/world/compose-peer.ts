@@ -2,13 +2,7 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import { SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import type { Feature } from "@pi-controller/feature";
 import { hardwareMonitor, openPinHardware, simulatedMachine } from "@pi-controller/hardware";
-import {
-  AddressBook,
-  discoveryTag,
-  type Network,
-  openGater,
-  type SelfReportSigner,
-} from "@pi-controller/mesh";
+import { AddressBook, type Network, openGater, type SelfReportSigner } from "@pi-controller/mesh";
 import { type PinMachine, type PinsFeature, pinsFeature } from "@pi-controller/pins";
 import { evidence, signatures } from "@pi-controller/pins/testing";
 import { announcementsCollection } from "@pi-controller/roster";
@@ -25,8 +19,8 @@ import { accessModelOf } from "@pi-controller/schema";
 import { EventLog, publishIntervalMs } from "@pi-controller/telemetry";
 import {
   type Keyring,
-  MeshSecrets,
   memberGater,
+  networkKeyOf,
   revocationInquiry,
   Trust,
   trustIntroduction,
@@ -168,7 +162,6 @@ export function composePeer<Machine extends MemberMachine>(
     beganMs: machine.worldMs(),
     core,
     enrolment: core.security.enrolment,
-    secrets: identity.secrets,
     inventory: () => process.inventory(),
     network,
     gossip,
@@ -187,7 +180,7 @@ function openProcess<Machine extends MemberMachine>(
   machine: Machine,
   context: SimulatedPeerContext<Machine>,
 ) {
-  const { id, node } = machine;
+  const { id } = machine;
   const logger = worldLogger((message, fields) => context.onError(machine, message, fields));
   const store = machine.trustDisk.open();
   if (store === undefined) throw new Error(`${machine.name} belongs to no mesh`);
@@ -196,18 +189,17 @@ function openProcess<Machine extends MemberMachine>(
     { buildDateMs: BUILD_MS, accessModel: accessModelOf(Object.values(manifests)) },
   );
   const gater = machine.isRogue ? openGater : memberGater(trust, id);
-  const secrets = new MeshSecrets({ logger, trust, node: node.key, store }, { tagOf: discoveryTag });
   const addressBook = new AddressBook();
   const process = context.hub.createPeer(id, {
     addressBook,
     logger,
     gater,
     introduction: trustIntroduction({ trust }),
-    networkKeys: secrets,
+    networkKey: networkKeyOf(trust),
     clock: machine.clock,
   });
   const common: Common = { clock: process.clock, random: context.random, logger };
-  return { common, process, trust, gater, secrets, addressBook };
+  return { common, process, trust, gater, addressBook };
 }
 
 function simulatedClockMachine(machine: MemberMachine): MeshStateComponents["clockMachine"] {
@@ -270,7 +262,7 @@ function simulatedBoard(common: Common, member: MemberMachine, onPinCall: (call:
 function composeSecurity<Machine extends MemberMachine>(
   machine: Machine,
   context: SimulatedPeerContext<Machine>,
-  parts: Common & CoreParts & Pick<MeshStateComponents, "addressBook" | "network" | "secrets" | "trust">,
+  parts: Common & CoreParts & Pick<MeshStateComponents, "addressBook" | "network" | "trust">,
 ) {
   const { id, node } = machine;
   const { clock, documents, membership, network, trust } = parts;

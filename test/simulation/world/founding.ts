@@ -3,8 +3,7 @@ import { systemClock } from "@pi-controller/runtime";
 import {
   type AuthorityKey,
   type Envelope,
-  type MeshSecret,
-  meshSecretStatements,
+  networkKeyOf,
   newMesh,
   PasswordHasher,
   type StatementOf,
@@ -21,7 +20,7 @@ export interface Founding {
   readonly nodes: readonly TestNode[];
   /** Unsealed for as long as the simulation lasts: nobody types passwords in it. */
   readonly authority: AuthorityKey;
-  readonly meshSecret: MeshSecret;
+  readonly networkKey: Uint8Array;
 }
 
 /**
@@ -45,7 +44,7 @@ export async function found(members: number, nowMs: number): Promise<Founding> {
       nowMs,
     },
   );
-  const { authority, meshSecret } = founded;
+  const { authority } = founded;
   const issuedAt = new Date(nowMs).toISOString();
   const signer: StatementSigner = {
     sign: (draft, keys) => signStatement({ version: 1, issuedAt, ...draft }, keys),
@@ -62,14 +61,12 @@ export async function found(members: number, nowMs: number): Promise<Founding> {
     ),
   );
   const users = rivals.map((name) => userStatement(signer, name, issuedAt, authority));
-  const statements = entries.map(({ statement }) => JSON.parse(statement) as StatementOf<"member">);
-  const secrets = await meshSecretStatements(signer, statements, meshSecret, authority);
   return {
     meshId: founded.meshId,
-    envelopes: [...founded.envelopes, ...entries, ...users, ...secrets],
+    envelopes: [...founded.envelopes, ...entries, ...users],
     nodes,
     authority,
-    meshSecret,
+    networkKey: networkKeyOf({ envelopes: () => founded.envelopes }),
   };
 }
 

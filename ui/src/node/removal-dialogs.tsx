@@ -148,8 +148,7 @@ function RevocationEffects({ node, stolen }: Pick<Properties, "node"> & { readon
       <p>Within seconds:</p>
       <ul class="bullets">
         <li>all other nodes stop accepting anything from it;</li>
-        <li>sessions on it {stolen && "and API tokens created on it "}stop working;</li>
-        <li>the mesh secrets it knew are replaced on all other nodes.</li>
+        <li>sessions on it {stolen && "and API tokens created on it "}stop working.</li>
       </ul>
       <p>
         If it is in a Kubernetes cluster, it leaves that too. A cluster stops without a majority of its

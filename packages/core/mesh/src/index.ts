@@ -24,7 +24,7 @@ export {
   pendingAnnouncer,
 } from "./discovery/pending.ts";
 export { pendingDiscovery } from "./discovery/pending-discovery.ts";
-export { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "./gating/ports.ts";
+export { type ConnectionGater, type Introduction, openGater } from "./gating/ports.ts";
 export { INTRODUCTION_METHOD } from "./gating/readiness.ts";
 export { decodeJson, encodeJson, readPayload } from "./json-payload.ts";
 export { type SelfReportSigner, SIGNATURE_BYTES } from "./membership/local-member.ts";

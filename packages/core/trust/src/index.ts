@@ -68,7 +68,6 @@ export {
   publishOverdue,
 } from "./statements/building/authority.ts";
 export { type FoundedMesh, newMesh } from "./statements/building/mesh.ts";
-export { type MeshSecret, meshSecretStatements } from "./statements/building/mesh-secrets.ts";
 export { refoundMesh, savedStatements, verifySaved } from "./statements/building/refounding.ts";
 export {
   credentialOf,
@@ -83,12 +82,9 @@ export { openAuthority, passwordKeyring, userByName, userByTypedName } from "./s
 export { exchangeWithMajority } from "./statements/majority-exchange.ts";
 export { memberGater } from "./statements/member-gater.ts";
 export { coversRules, type Merged, type PartEdit, ruleIntersection } from "./statements/merge.ts";
-export { MeshSecrets } from "./statements/mesh-secrets.ts";
 export { networkKeyOf } from "./statements/network-key.ts";
-export { OlderSecrets } from "./statements/older-secrets.ts";
 export { editOf, hasSeen } from "./statements/precedence.ts";
 export { redater } from "./statements/redater.ts";
-export { secretRollover } from "./statements/secret-rollover.ts";
 export { coSign, keyOf, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
 export { MAX_CARRIED_SIGNATURES } from "./statements/statements.ts";

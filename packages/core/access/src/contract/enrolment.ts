@@ -114,7 +114,7 @@ export const revokeNode = procedure({
   summary: "Revoke a node permanently",
   announcement: null,
   description:
-    "All its connections are closed, and the secrets it knew are replaced on all other nodes. Its devices and rules are removed, until another node replaces it. It leaves its Kubernetes cluster, whose keys stay on a server's disk: rotate the cluster's tokens if it was stolen. To use it again, enrol it again.",
+    "All its connections are closed. Its devices and rules are removed, until another node replaces it. It leaves its Kubernetes cluster, whose keys stay on a server's disk: rotate the cluster's tokens if it was stolen. To use it again, enrol it again.",
   input: revocationRequestSchema.extend(node),
   output: z.null(),
   returns: "The node is revoked",

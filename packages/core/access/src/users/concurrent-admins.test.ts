@@ -140,7 +140,7 @@ describe("Two admins", () => {
     expect(await adminsAfterMeeting()).toEqual(["ada"]);
     const { keyring, trust } = here.logins;
     const authority = await keyring.unlockAuthority(idOf(ada), NEW_PASSWORD);
-    await trust.publish(await overdueStatements(trust, trust.view, authority, undefined));
+    await trust.publish(await overdueStatements(trust, trust.view, authority));
     expect(await adminsAfterMeeting()).toEqual(["ada", "bob"]);
   });
 });

@@ -88,7 +88,7 @@ async function heal(): Promise<void> {
 /** Does what an admin's login does. */
 async function signOverdue(): Promise<void> {
   const { trust } = here.logins;
-  await trust.publish(await overdueStatements(trust, trust.view, mesh.authority, undefined));
+  await trust.publish(await overdueStatements(trust, trust.view, mesh.authority));
 }
 
 /** Signs each merged user and role as it is, like an edit that changes nothing. */

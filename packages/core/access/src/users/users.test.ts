@@ -302,7 +302,7 @@ describe("Users, after a partition", () => {
       const last = await as(here, name, password);
       const { trust } = here.logins;
       const authority = await here.logins.keyring.unlockAuthority(last.principal.userId ?? "", password);
-      await trust.publish(await overdueStatements(trust, trust.view, authority, undefined));
+      await trust.publish(await overdueStatements(trust, trust.view, authority));
       await create({ name: "eve", roles: ["admin"], password }, here, last);
       // This is now recorded, so it holds even though there is another admin.
       expect(

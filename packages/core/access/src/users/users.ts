@@ -247,7 +247,7 @@ export class Users {
   async #removeAdmin(id: string, authority: AuthorityKey, acting: Acting): Promise<User> {
     const { trust } = this.#components;
     // The caller may be an admin only as a last keeper, which does not count below.
-    const overdue = await overdueStatements(trust, trust.view, authority, undefined);
+    const overdue = await overdueStatements(trust, trust.view, authority);
     if (overdue.length > 0) await trust.publish(overdue);
     const before = this.#require(id);
     const change = { roles: before.roles.filter((role) => role !== "admin"), disabled: true };

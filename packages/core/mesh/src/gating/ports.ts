@@ -29,16 +29,5 @@ export interface Introduction {
   answer(peer: NodeId, payload: Uint8Array): Promise<Uint8Array>;
 }
 
-/**
- * Port: the keys of the network cipher, which encrypts a connection before the authenticating handshake. It keeps strangers
- * away from that handshake, but authenticates nobody.
- */
-export interface NetworkKeys {
-  /** The 32-byte keys that a dialler may use, newest first; empty if there is no cipher. */
-  accepted(): readonly Uint8Array[];
-  /** The newest key that a peer is known to have; undefined if there is no cipher. */
-  dialling(peer: NodeId | undefined): Uint8Array | undefined;
-}
-
 /** Allows every peer. For programs without a roster, such as tests of higher layers. */
 export const openGater: ConnectionGater = { allows: () => true, observe: () => () => {} };

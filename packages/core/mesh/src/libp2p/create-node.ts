@@ -24,11 +24,11 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { createLibp2p } from "libp2p";
-import type { NetworkKeys } from "../gating/ports.ts";
 import { MEMBER_HANDSHAKE_TIMEOUT_MS } from "../gating/readiness.ts";
 import { MAX_CIRCUITS_PER_CONNECTION, relayServerOptions, relayTransportOptions } from "./circuit-options.ts";
 import { isDirect, machineOf } from "./dial-plan.ts";
 import { gossipOptions } from "./gossip-options.ts";
+import { PENDING_HANDSHAKES } from "./libp2p-gater.ts";
 import { networkProtector } from "./network-protector.ts";
 import { noiseWithCheapReads } from "./noise-reads.ts";
 
@@ -48,7 +48,7 @@ interface NodeComponents {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly gater: ConnectionGater;
-  readonly networkKeys?: NetworkKeys | undefined;
+  readonly networkKey?: Uint8Array | undefined;
   /** Resolves when a connection may carry other streams than requests, which are gated individually. */
   readonly whenReady: (connection: Connection) => Promise<void>;
 }
@@ -74,8 +74,8 @@ export type Node = Libp2p<Services>;
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** Many peers behind one address are legitimate (simulated ones, and after a power cut all dial at once). */
 const INBOUND_CONNECTIONS_PER_SECOND = 200;
-/** Concurrent handshakes. High enough that a few strangers who never finish theirs cannot lock others out. */
-const MAX_PENDING_INBOUND = 256;
+/** Above the gater's limit, because libp2p would refuse a member where the gater evicts a stranger. */
+const MAX_PENDING_INBOUND = 2 * PENDING_HANDSHAKES.inAll;
 /** We use two request streams, two gossip streams and occasionally one for identify. Each circuit takes one more. */
 const MAX_STREAMS_PER_CONNECTION = 32;
 const STREAM_WINDOW_BYTES = 256 * 1024;
@@ -99,14 +99,14 @@ const silentLibp2pLogger: ComponentLogger = { forComponent: () => log };
  * circuits if `gossip` is set.
  */
 export async function createNode(
-  { privateKey, clock, logger, gater, networkKeys, whenReady }: NodeComponents,
+  { privateKey, clock, logger, gater, networkKey, whenReady }: NodeComponents,
   options: NodeOptions & { readonly gossip: boolean },
 ): Promise<Node> {
   const peer = peerIdFromPrivateKey(privateKey).toString();
   const { listen } = options;
   const gossip = options.gossip ? await import("./gossip-services.ts") : undefined;
   // The network cipher ends a stranger's connection sooner.
-  const handshakeMs = networkKeys === undefined ? HANDSHAKE_TIMEOUT_MS : MEMBER_HANDSHAKE_TIMEOUT_MS;
+  const handshakeMs = networkKey === undefined ? HANDSHAKE_TIMEOUT_MS : MEMBER_HANDSHAKE_TIMEOUT_MS;
   const maxStreams = MAX_STREAMS_PER_CONNECTION + (gossip ? MAX_CIRCUITS_PER_CONNECTION : 0);
   let listeners: Listeners | undefined;
   const node = await createLibp2p<Services>({
@@ -114,7 +114,7 @@ export async function createNode(
     start: false,
     logger: silentLibp2pLogger,
     connectionGater: gater,
-    ...(networkKeys && { connectionProtector: () => networkProtector({ networkKeys, clock, logger }) }),
+    ...(networkKey && { connectionProtector: () => networkProtector({ networkKey, clock, logger }) }),
     addresses: {
       // The other addresses are added once this one's port is known; see `startNode`.
       listen: listen.slice(0, 1),

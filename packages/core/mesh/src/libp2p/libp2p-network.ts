@@ -12,7 +12,6 @@ import {
 } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
-import type { NetworkKeys } from "../gating/ports.ts";
 import { Probation } from "../gating/probation.ts";
 import { type GatedRequests, type GatingComponents, gatedRequests, notAllowed } from "../gating/readiness.ts";
 import type {
@@ -44,10 +43,8 @@ import { type Route, sendRequest } from "./request-sender.ts";
 export interface Libp2pNetworkComponents extends GatingComponents {
   readonly privateKey: PrivateKey;
   readonly addressBook: AddressBook;
-  /**
-   * Keys of the network cipher, which encrypts the whole connection. Without them, only Noise encrypts it.
-   */
-  readonly networkKeys?: NetworkKeys | undefined;
+  /** The 32-byte key of the network cipher, which encrypts the whole connection. Without it, only Noise does. */
+  readonly networkKey?: Uint8Array | undefined;
   readonly logger: Logger;
 }
 

@@ -10,7 +10,7 @@ const closers: (() => unknown)[] = [];
 afterEach(() => Promise.all(closers.splice(0).map((close) => close())));
 
 async function startPeer(): Promise<TestPeer> {
-  const peer = await createTestPeer({ networkKeys: { dialling: () => KEY, accepted: () => [KEY] } });
+  const peer = await createTestPeer({ networkKey: KEY });
   await peer.network.start(new AbortController().signal);
   closers.push(() => peer.network.stop());
   return peer;

@@ -8,6 +8,7 @@ import {
   INTRODUCTION_METHOD,
   notAllowed,
 } from "../gating/readiness.ts";
+import { machineOf } from "./dial-plan.ts";
 import { ByteBudget } from "./payload-assembler.ts";
 import { closeConnection, PeerLink, preferredLink } from "./peer-link.ts";
 
@@ -127,8 +128,10 @@ export class PeerLinks {
     const budget = this.budgetOf(connection);
     const link = new PeerLink({ ...this.#components, connection, budget }, this.#protocol);
     connection.addEventListener("close", () => this.#onClose(link), { once: true });
+    const opener =
+      connection.direction === "outbound" ? "self" : { host: machineOf(connection.remoteAddr.toString()) };
     try {
-      await this.#components.probation.run(link.peer, connection.direction, () => this.#introduce(link));
+      await this.#components.probation.run(link.peer, opener, () => this.#introduce(link));
       // No await may come between this check and the registration, or a close in between would be missed.
       if (!link.open) throw new Error("the connection was closed immediately");
     } catch (error) {

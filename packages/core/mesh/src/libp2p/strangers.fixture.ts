@@ -1,7 +1,7 @@
 import type { Logger, Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { expect, onTestFinished } from "vitest";
-import type { ConnectionGater, NetworkKeys } from "../gating/ports.ts";
+import type { ConnectionGater } from "../gating/ports.ts";
 import { createTestPeer, type TestPeer } from "../testing/libp2p-peer.ts";
 
 /** Allows the listed peers, and counts its rejections. */
@@ -40,7 +40,7 @@ export interface Home {
 }
 
 /** Two members, one of which listens. */
-export async function startHome(options: { networkKeys?: NetworkKeys } = {}): Promise<Home> {
+export async function startHome(options: { networkKey?: Uint8Array } = {}): Promise<Home> {
   const roster = new Roster();
   const lines: string[] = [];
   const keep = (_fields: object, message: string) => void lines.push(message);

@@ -1,17 +1,21 @@
 import { randomBytes } from "node:crypto";
-import { connect, createServer, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { pipeline } from "node:stream";
 import { generateKeyPair } from "@libp2p/crypto/keys";
+import { noise } from "@libp2p/noise";
+import { preSharedKey } from "@libp2p/pnet";
+import { tcp } from "@libp2p/tcp";
+import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { createLibp2p } from "libp2p";
 import { afterEach, describe, expect, it } from "vitest";
-import type { NetworkKeys } from "../gating/ports.ts";
 import { createTestPeer, createTestRequests, type TestPeer, until } from "../testing/libp2p-peer.ts";
 import { ReturningPeer } from "../testing/returning-peer.ts";
 import { createNode, type Node } from "./create-node.ts";
 import { addressOf, expectFriendServed, startHome } from "./strangers.fixture.ts";
 
-const KEY = new Uint8Array(32).fill(7);
-const networkKeys: NetworkKeys = { accepted: () => [KEY], dialling: () => KEY };
+const networkKey = new Uint8Array(32).fill(7);
 
 const closers: (() => unknown)[] = [];
 afterEach(async () => {
@@ -19,14 +23,14 @@ afterEach(async () => {
 });
 
 /** A libp2p node with all services, and an id that no member knows. */
-async function startStranger(strangerKeys?: NetworkKeys): Promise<Node> {
+async function startStranger(strangerKey?: Uint8Array): Promise<Node> {
   const stranger = await createNode(
     {
       privateKey: await generateKeyPair("Ed25519"),
       clock: systemClock(),
       logger: silentLogger,
       gater: {},
-      networkKeys: strangerKeys,
+      networkKey: strangerKey,
       whenReady: async () => undefined,
     },
     { listen: [], meshName: "test", maxConnections: 10, gossip: true },
@@ -53,9 +57,9 @@ interface Caller {
   readonly closed: Promise<unknown>;
 }
 
-/** A connection to the victim's port. */
-async function openSocket(victim: TestPeer): Promise<Caller> {
-  const socket = connect(Number(addressOf(victim).split("/")[4]), "127.0.0.1");
+/** A connection to the victim's port, from one of the loopback's addresses. */
+async function openSocket(victim: TestPeer, localAddress = "127.0.0.1"): Promise<Caller> {
+  const socket = connect({ port: Number(addressOf(victim).split("/")[4]), host: "127.0.0.1", localAddress });
   const received: Buffer[] = [];
   socket.on("error", () => undefined);
   socket.on("data", (bytes: Buffer) => received.push(bytes));
@@ -65,11 +69,71 @@ async function openSocket(victim: TestPeer): Promise<Caller> {
   return { socket, received, closed };
 }
 
+/** An address that leads to the victim, which sees its callers as another host. */
+async function addressVia(victim: TestPeer, localAddress: string): Promise<string> {
+  const proxy = createServer((near) => {
+    const far = connect({ port: Number(addressOf(victim).split("/")[4]), host: "127.0.0.1", localAddress });
+    pipeline(near, far, near, () => undefined);
+  });
+  await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+  closers.push(() => proxy.close());
+  return `/ip4/127.0.0.1/tcp/${(proxy.address() as AddressInfo).port}`;
+}
+
+async function startPeer(options: Parameters<typeof createTestPeer>[0]): Promise<TestPeer> {
+  const peer = await createTestPeer({ networkKey, ...options });
+  await peer.network.start(new AbortController().signal);
+  closers.push(() => peer.network.stop());
+  return peer;
+}
+
 describe("libp2pNetwork with unknown peers", () => {
+  it("completes a handshake with stock libp2p that has the network key", async () => {
+    const member = await startPeer({});
+    const psk = Buffer.from(`/key/swarm/psk/1.0.0/\n/base16/\n${"07".repeat(32)}`);
+    const stock = await createLibp2p({
+      transports: [tcp()],
+      connectionProtector: preSharedKey({ psk }),
+      connectionEncrypters: [noise()],
+      streamMuxers: [yamux()],
+    });
+    closers.push(() => stock.stop());
+    const connection = await stock.dial(multiaddr(addressOf(member)));
+    expect(connection.remotePeer.toString()).toBe(member.network.self);
+  });
+
+  it("admits a new member while another host with the network key stalls under made-up identities", async () => {
+    const returning = new ReturningPeer();
+    returning.decide("member");
+    const victim = await startPeer(returning);
+    const stalling = { introduce: async () => {}, answer: () => new Promise<never>(() => undefined) };
+    const thieves = await Promise.all([1, 2, 3].map(() => startPeer({ introduction: stalling })));
+    const newcomer = await startPeer({ introduction: { ...stalling, answer: async () => new Uint8Array() } });
+    const addresses = [await addressVia(victim, "127.0.0.2")];
+    for (const { network } of thieves) await network.dial({ addresses }, 15_000);
+    await newcomer.network.dial({ addresses: [addressOf(victim)] }, 15_000);
+    await until(() => victim.network.status().connections.length > 0);
+    expect(victim.network.status().connections.map(({ peer }) => peer)).toEqual([newcomer.network.self]);
+    expect(returning.examined).toEqual([thieves[0]?.network.self, newcomer.network.self]);
+  });
+
+  it("serves a member while several hosts hold as many handshakes open as they can", async () => {
+    const home = await startHome({ networkKey });
+    const callers: Caller[] = [];
+    for (const host of ["127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5", "127.0.0.6"]) {
+      callers.push(...(await Promise.all(Array.from({ length: 128 }, () => openSocket(home.victim, host)))));
+    }
+    const { outcome } = await home.friend.network.dial({ peer: home.victim.network.self }, 15_000);
+    expect(outcome).toBe("connected");
+    await until(() => callers.filter(({ socket }) => !socket.destroyed).length <= 256);
+    // The others were evicted, and have not merely timed out.
+    expect(callers.some(({ socket }) => !socket.destroyed)).toBe(true);
+  });
+
   it("refuses all protocols to an unknown id, even with the network key", async () => {
-    const home = await startHome({ networkKeys });
+    const home = await startHome({ networkKey });
     await expectFriendServed(home);
-    const stranger = await startStranger(networkKeys);
+    const stranger = await startStranger(networkKey);
     const { protocols } = home.victim.inventory();
     expect(protocols.length).toBeGreaterThanOrEqual(3);
     for (const protocol of [...protocols, "/ipfs/ping/1.0.0", "/ipfs/id/1.0.0"]) {
@@ -114,7 +178,7 @@ describe("libp2pNetwork with unknown peers", () => {
   });
 
   it("closes the idle connection of a member that is removed", async () => {
-    const home = await startHome({ networkKeys });
+    const home = await startHome({ networkKey });
     await expectFriendServed(home);
     home.roster.remove(home.friend.network.self);
     await until(() => home.friend.network.status().connections.length === 0);
@@ -122,24 +186,25 @@ describe("libp2pNetwork with unknown peers", () => {
     expect(outcome).toBe("unreachable");
   });
 
-  it("closes the connection without a response if the dialler lacks the key", async () => {
-    const home = await startHome({ networkKeys });
+  it("sends only its nonce, and closes the connection, if the dialler lacks the key", async () => {
+    const home = await startHome({ networkKey });
     const plain = await openSocket(home.victim);
     plain.socket.write("\x13/multistream/1.0.0\n\x07/noise\n");
     const half = await openSocket(home.victim);
-    half.socket.write(randomBytes(47));
+    half.socket.write(randomBytes(43));
     const wrong = await openSocket(home.victim);
     wrong.socket.write(randomBytes(100));
     // A wrong message is refused at once, whereas the earlier, incomplete ones must time out.
     await wrong.closed;
     expect([plain, half].map(({ socket }) => socket.destroyed)).toEqual([false, false]);
     await Promise.all([plain.closed, half.closed]);
-    expect([wrong, plain, half].flatMap(({ received }) => received)).toEqual([]);
+    for (const { received } of [plain, half]) expect(Buffer.concat(received)).toHaveLength(24);
+    expect(Buffer.concat(wrong.received).length).toBeLessThanOrEqual(24);
     await expectFriendServed(home);
   });
 
   it("times out slow first messages on schedule, and serves others meanwhile", async () => {
-    const home = await startHome({ networkKeys });
+    const home = await startHome({ networkKey });
     const callers = await Promise.all(Array.from({ length: 25 }, () => openSocket(home.victim)));
     const drip = setInterval(() => {
       for (const { socket } of callers) if (socket.writable) socket.write(randomBytes(1));
@@ -147,13 +212,13 @@ describe("libp2pNetwork with unknown peers", () => {
     closers.push(() => clearInterval(drip));
     await expectFriendServed(home);
     await Promise.all(callers.map(({ closed }) => closed));
-    // One byte is written per timer tick, and a busy machine only has fewer ticks. The timeout is 15 ticks.
-    for (const { socket } of callers) expect(socket.bytesWritten).toBeLessThan(23);
+    // One byte is written per timer tick, and a busy machine only has fewer ticks. The timeout is 25 ticks.
+    for (const { socket } of callers) expect(socket.bytesWritten).toBeLessThan(33);
     await expectFriendServed(home);
   });
 
-  it("limits the connections from one host that have not sent a first message", async () => {
-    const home = await startHome({ networkKeys });
+  it("limits the unfinished handshakes of one host", async () => {
+    const home = await startHome({ networkKey });
     const callers = await Promise.all(Array.from({ length: 146 }, () => openSocket(home.victim)));
     const openCount = () => callers.filter(({ socket }) => !socket.destroyed).length;
     await until(() => openCount() <= 128);
@@ -163,7 +228,7 @@ describe("libp2pNetwork with unknown peers", () => {
   });
 
   it("leaves no protocol names readable on the wire", async () => {
-    const home = await startHome({ networkKeys });
+    const home = await startHome({ networkKey });
     const seen: Buffer[] = [];
     const tap = createServer((socket) => {
       const inner = connect(Number(addressOf(home.victim).split("/")[4]), "127.0.0.1");

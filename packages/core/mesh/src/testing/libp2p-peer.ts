@@ -1,7 +1,7 @@
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { type Logger, silentLogger, systemClock } from "@pi-controller/runtime";
 import { AddressBook } from "../address-book.ts";
-import { type ConnectionGater, type Introduction, type NetworkKeys, openGater } from "../gating/ports.ts";
+import { type ConnectionGater, type Introduction, openGater } from "../gating/ports.ts";
 import { libp2pNetwork, libp2pRequests } from "../libp2p/libp2p-network.ts";
 import type { Gossip, Network, NetworkInventory } from "../network.ts";
 import type { Circuits } from "../relay/ports.ts";
@@ -22,7 +22,7 @@ export async function createTestPeer(
     logger?: Logger;
     gater?: ConnectionGater;
     introduction?: Introduction | undefined;
-    networkKeys?: NetworkKeys;
+    networkKey?: Uint8Array;
   } = {},
 ): Promise<TestPeer> {
   const addressBook = new AddressBook();
@@ -33,7 +33,7 @@ export async function createTestPeer(
       clock: systemClock(),
       gater: options.gater ?? openGater,
       introduction: options.introduction,
-      networkKeys: options.networkKeys,
+      networkKey: options.networkKey,
       logger: options.logger ?? silentLogger,
     },
     {

@@ -1,7 +1,7 @@
 import type { Clock } from "@pi-controller/runtime";
 import type { MeshError } from "@pi-controller/schema";
 import type { AddressBook } from "../address-book.ts";
-import type { ConnectionGater, Introduction, NetworkKeys } from "../gating/ports.ts";
+import type { ConnectionGater, Introduction } from "../gating/ports.ts";
 import type { Gossip, Network } from "../network.ts";
 import type { Circuits } from "../relay/ports.ts";
 
@@ -16,7 +16,7 @@ export interface ContractPeer {
 export interface ContractTrust {
   readonly gater?: ConnectionGater;
   readonly introduction?: Introduction;
-  readonly networkKeys?: NetworkKeys;
+  readonly networkKey?: Uint8Array;
 }
 
 /** What the suite needs from an adapter. */

@@ -1,7 +1,7 @@
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import type { ConnectionGater, Introduction, NetworkKeys } from "../gating/ports.ts";
+import type { ConnectionGater, Introduction } from "../gating/ports.ts";
 import { INTRODUCTION_METHOD } from "../gating/readiness.ts";
 import {
   ask,
@@ -53,11 +53,7 @@ const agreeable: Introduction = {
   answer: async () => bytes("a friend"),
 };
 
-/** Dials with the first of its keys and accepts all of them. */
-function keysOf(...keys: readonly number[]): NetworkKeys {
-  const ring = keys.map((key) => new Uint8Array(32).fill(key));
-  return { accepted: () => ring, dialling: () => ring[0] };
-}
+const keyOf = (byte: number) => new Uint8Array(32).fill(byte);
 
 /**
  * The contract tests for every network adapter's gater, introduction and network cipher.
@@ -383,21 +379,17 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
       expect(heard).not.toContain("other connected");
     });
 
-    it("admits one unknown peer at a time, without blocking members", async () => {
+    it("does not hold up members", async () => {
       const returning = new ReturningPeer();
       const visitor = { introduction: agreeable };
-      const { mesh, peers } = await startPeers(returning, visitor, visitor, visitor);
-      const [host, first, second, member] = peers as [ContractPeer, ContractPeer, ContractPeer, ContractPeer];
+      const { mesh, peers } = await startPeers(returning, visitor, visitor);
+      const [host, unknown, member] = peers as [ContractPeer, ContractPeer, ContractPeer];
       returning.members.add(member.network.self);
-      const firstDial = dial(first, host);
+      const unknownDial = dial(unknown, host);
       await until(mesh, () => returning.examined.length === 1);
-      expect((await settle(mesh, dial(second, host))).outcome).toBe("unreachable");
       expect((await settle(mesh, dial(member, host))).outcome).toBe("connected");
       returning.decide("member");
-      expect((await settle(mesh, firstDial)).outcome).toBe("connected");
-      await until(mesh, () => connections(host) === 2);
-      expect((await settle(mesh, dial(second, host))).outcome).toBe("connected");
-      expect(returning.examined).toEqual([first.network.self, second.network.self]);
+      expect((await settle(mesh, unknownDial)).outcome).toBe("connected");
     });
 
     it("examines unknown peers concurrently when it dials them itself", async () => {
@@ -439,8 +431,8 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
   });
 
   describe("network cipher", () => {
-    it("accepts a dialler with any key of the key ring", async () => {
-      const { mesh, one, other } = await startPair({ networkKeys: keysOf(1) }, { networkKeys: keysOf(2, 1) });
+    it("connects peers that have the same key", async () => {
+      const { mesh, one, other } = await startPair({ networkKey: keyOf(1) }, { networkKey: keyOf(1) });
       expect((await settle(mesh, dial(one, other))).outcome).toBe("connected");
       const payload = new Uint8Array(200_000).map((_, index) => index % 251);
       expect(await settle(mesh, ask(one, other, "test.echo", payload))).toEqual(payload);
@@ -449,9 +441,9 @@ export function describeTrustContract(make: () => Promise<ContractMesh>, started
 
     it("rejects a connection if the keys differ, or only one side has one", async () => {
       const pairs: [ContractTrust, ContractTrust][] = [
-        [{ networkKeys: keysOf(3) }, { networkKeys: keysOf(2, 1) }],
-        [{}, { networkKeys: keysOf(1) }],
-        [{ networkKeys: keysOf(1) }, {}],
+        [{ networkKey: keyOf(3) }, { networkKey: keyOf(1) }],
+        [{}, { networkKey: keyOf(1) }],
+        [{ networkKey: keyOf(1) }, {}],
       ];
       for (const [trustOfOne, trustOfOther] of pairs) {
         const { mesh, one, other, heard } = await startPair(trustOfOne, trustOfOther);

@@ -124,7 +124,7 @@ describe("NodeCertificates of a member", () => {
     const mesh = await certificateMesh();
     const { authorityKey, trust } = mesh;
     const { node: old } = await mesh.admit("gate");
-    await trust.publish(await revocationStatements(trust, trust.view, old, "", authorityKey, "retired"));
+    await trust.publish(revocationStatements(trust, trust.view, old, "", authorityKey, "retired"));
     const { certificates, names, node } = await startCertified(mesh, "door", []);
     mesh.roster.set(node.node, "gate");
     names.rename("gate", []);

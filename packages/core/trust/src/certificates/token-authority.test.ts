@@ -224,7 +224,7 @@ describe("a node whose join token may have leaked", () => {
   it("keeps waiting once another node with that token is revoked", async () => {
     const { authorityKey, join, signCertificates, trust } = await meshWithToken();
     const [gate, shed] = [await join("gate", []), await join("shed", [])];
-    await trust.publish(await revocationStatements(trust, trust.view, shed.node, "", authorityKey));
+    await trust.publish(revocationStatements(trust, trust.view, shed.node, "", authorityKey));
     await signCertificates(authorityKey);
     expect(trust.view.certificates.has(gate.node)).toBe(false);
   });

@@ -10,7 +10,7 @@ const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 
 /** The purpose of a box. A box only opens for the purpose that it was sealed for. */
 export interface BoxContext {
-  readonly purpose: "authority" | "mesh-secret" | "enrolment" | "move-ticket" | "escrow" | "backup";
+  readonly purpose: "authority" | "enrolment" | "move-ticket" | "escrow" | "backup";
   /** Distinguishes boxes with the same purpose, for example by the statement's key. */
   readonly subject: string;
 }

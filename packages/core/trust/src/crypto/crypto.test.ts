@@ -70,7 +70,7 @@ describe("signatures", () => {
 });
 
 describe("a sealed box", () => {
-  const context = { purpose: "mesh-secret", subject: "mesh-secret/a 1" } as const;
+  const context = { purpose: "move-ticket", subject: "ticket/a 1" } as const;
 
   it("opens with the right private key and context", async () => {
     const key = boxKey(newSeed());
@@ -83,7 +83,7 @@ describe("a sealed box", () => {
     const box = await sealTo(key.publicKey, utf8("secret"), context);
     const failures = [
       () => boxKey(newSeed()).open(box, context),
-      () => key.open(box, { ...context, subject: "mesh-secret/b 1" }),
+      () => key.open(box, { ...context, subject: "ticket/b 1" }),
       () => key.open(box, { ...context, purpose: "authority" }),
       () => key.open({ ...box, sealed: `${box.sealed.slice(0, -4)}AAAA` }, context),
       () => key.open({ ...box, encapsulated: toBase64Url(new Uint8Array(32)) }, context),

@@ -16,7 +16,7 @@ import {
 import { passwordKeyring } from "../statements/keyring.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
-import { actingAs, knownSecrets, ORIGIN, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
+import { actingAs, ORIGIN, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
 import { TEST_BUILD_MS, TEST_PASSWORD, temporaryDirectory, testCost } from "../testing/mesh.ts";
 import { IMAGER_HASH, PI_LOGIN, RASPBERRY_HASH } from "../testing/pi-login.ts";
 import { createEnrolment } from "./member/enrolment.ts";
@@ -92,7 +92,6 @@ async function serveEnrolment({ key }: Machine, trust: Trust, discovery: TestDis
     trust,
     keyring: passwordKeyring({ trust, hasher: new PasswordHasher({ clock }, { cost: testCost }) }),
     nodeKey: key,
-    secrets: await knownSecrets(trust, key),
     clock,
     random: seededRandom(1),
     logger: silentLogger,

@@ -275,18 +275,16 @@ describe("a revoked member", () => {
     expect(emitted).toMatchObject([{ name: "second" }]);
   });
 
-  it("is removed, and the other members get a new mesh secret", async () => {
+  it("is removed once, however often it is revoked", async () => {
     const { member, pending } = await twoMembers();
     const id = pending.node.node;
     await fixture.until(member.enrolment.revoke(id, { password, reason: "stolen" }, member.acting));
-    const { members, meshSecrets, revocations } = mesh.trust.view;
+    const { members, revocations } = mesh.trust.view;
     expect([...members.keys()]).toEqual([mesh.node.node]);
     expect(revocations.get(id)).toMatchObject({ reason: "stolen", memberVersion: 1 });
-    expect(meshSecrets.get(mesh.node.node)?.epoch).toBe(2);
-    expect(meshSecrets.get(id)).toBeUndefined();
     expect(member.events).toContain(`security.node.revoked ${id}`);
     expect(await fixture.outcome(member.enrolment.revoke(id, { password }, member.acting))).toBe("done");
-    expect(mesh.trust.view.meshSecrets.get(mesh.node.node)?.epoch).toBe(2);
+    expect(member.events.filter((event) => event.startsWith("security.node.revoked"))).toHaveLength(1);
     expect(
       await fixture.outcome(member.enrolment.revoke("12D3KooWnobody", { password }, member.acting)),
     ).toBe("NOT_FOUND");
@@ -321,7 +319,7 @@ describe("a revoked member", () => {
     const approval = { code: again.unclaimed.setupCode, password };
     await fixture.until(member.enrolment.approve(id, approval, member.acting));
     expect(mesh.trust.view.members.get(id)?.version).toBe(2);
-    expect(again.trust()?.view.meshSecrets.get(id)?.epoch).toBe(2);
+    expect(again.trust()?.view.members.get(id)?.version).toBe(2);
   });
 
   it("erases its keys when it learns of the revocation", async () => {
@@ -406,7 +404,7 @@ describe("a revoked member", () => {
     const revoke = () =>
       fixture.outcome(member.enrolment.revoke(pending.node.node, { password }, member.acting));
     expect(await Promise.all([revoke(), revoke()])).toEqual(["done", "done"]);
-    expect(mesh.trust.view.meshSecrets.get(mesh.node.node)?.epoch).toBe(2);
+    expect(member.events.filter((event) => event.startsWith("security.node.revoked"))).toHaveLength(1);
   });
 
   it("can no longer admit nodes", async () => {

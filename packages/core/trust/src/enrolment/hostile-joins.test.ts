@@ -18,11 +18,10 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSeed, newSetupCode, newTokenId, toBase64Url } from "../crypto/index.ts";
-import { meshSecretStatements } from "../statements/building/mesh-secrets.ts";
 import { passwordKeyring } from "../statements/keyring.ts";
 import type { StatementOf } from "../statements/statements.ts";
 import { DirectNetwork } from "../testing/direct-network.ts";
-import { actingAs, knownSecrets, password, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
+import { actingAs, password, TestDiscovery, withoutEffect } from "../testing/enrolment.ts";
 import { type Ask, type HostileAttempt, hostileAttempts, type Loot } from "../testing/hostile-attempts.ts";
 import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testCost, testMesh } from "../testing/mesh.ts";
 import { type TestNode, testNode, testSeed } from "../testing/nodes.ts";
@@ -73,8 +72,8 @@ async function expectHeld(limit: number): Promise<void> {
   expect(heldBytes(), `seed ${SEED}`).toBeLessThanOrEqual(limit);
 }
 
-/** Statements of a mesh in which the victim has an entry that its authority signed, and its mesh secret. */
-async function bundleWithVictim({ trust, authority, founded }: TestMesh, { key, node }: TestNode) {
+/** Statements of a mesh in which the victim has an entry that its authority signed. */
+function bundleWithVictim({ trust, authority }: TestMesh, { key, node }: TestNode) {
   const entry: StatementOf<"member"> = {
     kind: "member",
     version: 1,
@@ -83,8 +82,7 @@ async function bundleWithVictim({ trust, authority, founded }: TestMesh, { key, 
     boxKey: toBase64Url(key.box.publicKey),
     admittedBy: { kind: "authority", user: authority.user.user.id },
   };
-  const secrets = await meshSecretStatements(trust, [entry], founded.meshSecret, authority);
-  const envelopes = [...trust.envelopes(), trust.sign(entry, [authority]), ...secrets];
+  const envelopes = [...trust.envelopes(), trust.sign(entry, [authority])];
   return { meshId: trust.meshId, envelopes };
 }
 
@@ -114,7 +112,6 @@ async function memberOf(clock: Clock, discovery: TestDiscovery, open: () => Prom
     trust,
     keyring: passwordKeyring({ trust, hasher }),
     nodeKey: node.key,
-    secrets: await knownSecrets(trust, node.key),
     clock,
     random: seededRandom(SEED),
     logger: silentLogger,
@@ -127,7 +124,7 @@ async function memberOf(clock: Clock, discovery: TestDiscovery, open: () => Prom
 /** Records the messages of a member that knows the code. The attempt is interrupted before its last message. */
 async function record(clock: Clock, node: UnclaimedNode, send: Ask, as: NodeId) {
   const recorded: { method: string; payload: Uint8Array }[] = [];
-  const { envelopes } = await bundleWithVictim(mesh, victim);
+  const { envelopes } = bundleWithVictim(mesh, victim);
   const discovery = new TestDiscovery();
   const network = {
     ...new DirectNetwork(victim.node).contact(as, ""),
@@ -153,7 +150,7 @@ async function lootOf(recording: Awaited<ReturnType<typeof record>>, token: Toke
   return {
     pending: victim.node,
     mesh: { meshId: mesh.trust.meshId, envelopes: recording.envelopes },
-    otherMesh: await bundleWithVictim(otherMesh, victim),
+    otherMesh: bundleWithVictim(otherMesh, victim),
     otherCode: newSetupCode(),
     tokenId: token.id,
     otherTokenId: newTokenId(),

@@ -42,7 +42,6 @@ describe("an interrupted enrolment", () => {
     expect(member.enrolment.pending().map((node) => node.id)).toEqual([id]);
     await fixture.until(approve());
     expect(mesh.trust.view.members.get(id)?.version).toBe(1);
-    expect(mesh.trust.view.meshSecrets.get(id)?.version).toBe(1);
     expect(pending.trust()?.hash).toBe(mesh.trust.hash);
     expect(member.events).toEqual([`security.node.admitted ${id}`]);
   });

@@ -92,7 +92,7 @@ export function trustIntroduction({ trust }: TrustIntroductionComponents): Intro
     const proof: Envelope[] = [];
     let node = peer;
     for (let depth = 0; !trust.view.members.has(node); depth++) {
-      // Leaving changes no secret, so the card of a node that left could otherwise sponsor its way back in.
+      // The card of a node that left could otherwise sponsor its way back in.
       if (depth > MAX_SPONSORS || trust.view.revocations.has(node)) throw noMember();
       const entry = await fetchStatement(ask, `member/${node}`);
       if (!isKind(entry, "member")) throw nonsense();

@@ -161,23 +161,23 @@ describe("authorityStatement", () => {
 });
 
 describe("overdueStatements", () => {
-  it("are empty until an admin lacks the authority or a member lacks the newest secret", async () => {
+  it("are empty until an admin lacks the authority", async () => {
     mesh = await testMesh();
-    const { trust, authority, founded } = mesh;
-    expect(await overdueStatements(trust, trust.view, authority, founded.meshSecret)).toEqual([]);
+    const { trust, authority } = mesh;
+    expect(await overdueStatements(trust, trust.view, authority)).toEqual([]);
     const grace = await addUser("grace", ["admin"]);
-    const overdue = await overdueStatements(trust, trust.view, authority, founded.meshSecret);
+    const overdue = await overdueStatements(trust, trust.view, authority);
     expect(overdue).toHaveLength(1);
     await trust.publish(overdue);
     expect(trust.view.authorityBoxes?.boxes[grace.key.user.id]).toBeDefined();
-    expect(await overdueStatements(trust, trust.view, authority, founded.meshSecret)).toEqual([]);
+    expect(await overdueStatements(trust, trust.view, authority)).toEqual([]);
   });
 });
 
 describe("secrets", () => {
   it("never appear in a statement or an error", async () => {
     mesh = await testMesh();
-    const { trust, authority, founded, keyring } = mesh;
+    const { trust, authority, keyring } = mesh;
     const grace = await addUser("grace", ["admin"]);
     await share();
     const errors: string[] = [];
@@ -190,13 +190,7 @@ describe("secrets", () => {
     }
     expect(errors).toHaveLength(3);
     const shown = [...trust.envelopes().map((envelope) => JSON.stringify(envelope)), ...errors].join("\n");
-    const secrets = [
-      authority.seed,
-      authority.rootKey,
-      founded.meshSecret.secret,
-      authority.user.seed,
-      grace.key.seed,
-    ];
+    const secrets = [authority.seed, authority.rootKey, authority.user.seed, grace.key.seed];
     const derived = [deriveKey(authority.user.seed, "user signing key"), mesh.node.key.storageKey];
     for (const secret of [...secrets, ...derived, mesh.node.privateKey.raw.subarray(0, 32)]) {
       expect(shown).not.toContain(toBase64Url(secret));

@@ -64,7 +64,6 @@ export function keptStatements(statements: readonly SignedStatement[]): SignedSt
  * regardless of arrival order. The higher version wins, except that:
  * - termination is permanent: a token revoked or a user deleted on one side of a partition does not come back because
  *   the other side has a higher version;
- * - a mesh secret of a later epoch wins, and then the authority's over a sponsor's;
  * - a revocation that covers more member versions wins, and of equal versions a theft over a retirement;
  * - the earliest logout of a token wins, so that its holder cannot undo one;
  * - a later root wins, and then a finished replacement.
@@ -86,9 +85,8 @@ function compareTexts(text: string, other: string): number {
 }
 
 /** The sort key, most significant number first. It has the same length for all statements of one kind. */
-function rank({ statement, envelope }: SignedStatement): number[] {
+function rank({ statement }: SignedStatement): number[] {
   const { kind, version } = statement;
-  if (kind === "mesh-secret") return [statement.epoch, Number(isByAuthority(envelope)), version];
   if (kind === "revocation")
     return [statement.memberVersion, version, Number(statement.retired === undefined)];
   if (kind === "token-logout") return [-Date.parse(statement.endedAt)];

@@ -15,7 +15,6 @@ import { viewOf } from "./view.ts";
 
 const at = (ms: number) => new Date(TEST_START_MS + ms).toISOString();
 const joinToken = { id: "t0ken00000000001", seed: testSeed("join token") };
-const BOX = { encapsulated: "A".repeat(43), sealed: "AAAA" };
 
 let mesh: TestMesh;
 let authority: SigningKey;
@@ -143,7 +142,6 @@ describe("statement signers", () => {
       { kind: "authority", version: 2, boxes: {} },
       member(second),
       revocation(first, 1, ada.user.id),
-      { kind: "mesh-secret", node: first.node, epoch: 2, box: BOX },
       { kind: "certificate", node: first.node, requestVersion: 1, certificate: "x" },
       token({ version: 2 }),
       { ...bob.user, version: 2, roles: ["admin"] },
@@ -312,36 +310,6 @@ describe("an entry made with a join token", () => {
   });
 });
 
-describe("a mesh secret", () => {
-  const secret = (node: TestNode, epoch: number) =>
-    ({ kind: "mesh-secret", node: node.node, epoch, box: BOX }) as const;
-
-  it("may come from the node's sponsor, for an epoch that the authority has started", () => {
-    const joined = sponsored(second, first);
-    expect(refusal(joined, sign(secret(second, 1), [first.key]))).toBeUndefined();
-    expect(refusal(joined, sign(secret(second, 2), [first.key]))).toBe(
-      "the authority has not started that epoch",
-    );
-    const begun = sign(secret(first, 2), [authority]);
-    expect(refusal(joined, begun, sign(secret(second, 2), [first.key]))).toBeUndefined();
-    expect(refusal(joined, sign(secret(first, 1), [second.key]))).toBe("it is not signed by the authority");
-    const other = sign(member(third), [authority]);
-    expect(refusal(joined, other, sign(secret(second, 1), [third.key]))).toMatch(/the node's sponsor/);
-    expect(refusal(other, sign(secret(third, 1), [first.key]))).toBe("it is not signed by the authority");
-  });
-
-  it("from the authority wins over the sponsor's, and a later epoch over an earlier one", () => {
-    const joined = sponsored(second, first);
-    const ofSponsor = sign({ ...secret(second, 1), version: 9 }, [first.key]);
-    const ofAuthority = sign({ ...secret(second, 1), version: 1, box: { ...BOX, sealed: "BBBB" } }, [
-      authority,
-    ]);
-    expect(view(joined, ofSponsor, ofAuthority).meshSecrets.get(second.node)?.box.sealed).toBe("BBBB");
-    const later = sign({ ...secret(first, 2), version: 1 }, [authority]);
-    expect(view(later).meshSecrets.get(first.node)?.epoch).toBe(2);
-  });
-});
-
 describe("revocation and removal", () => {
   it("removes a member until it is enrolled again, and voids its old tokens permanently", () => {
     const joined = sign(member(second), [authority]);
@@ -430,9 +398,6 @@ describe("merging statements", () => {
     sign({ ...bob.user, version: 2, roles: ["monitor"] }, [authority]),
     sign({ kind: "role", name: "viewer", description: "a", rules: [], deleted: false }, [authority]),
     sign({ kind: "role", name: "viewer", description: "a", rules: [], deleted: true }, [authority]),
-    sign({ kind: "mesh-secret", node: first.node, epoch: 2, version: 2, box: BOX }, [authority]),
-    sign({ kind: "mesh-secret", node: second.node, epoch: 2, box: BOX }, [first.key]),
-    sign({ kind: "mesh-secret", node: third.node, epoch: 2, box: BOX }, [first.key]),
   ];
   const standing = (statements: readonly SignedStatement[]) => [
     ...resolve(statements, mesh.founded.meshId).standing.values(),

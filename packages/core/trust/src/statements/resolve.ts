@@ -52,7 +52,6 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
     revocations: new Map<string, Signed<"revocation">>(),
     members: new Map<string, Signed<"member">>(),
     apiTokens: new Map<string, StatementOf<"api-token">>(),
-    epoch: 0,
   };
   const verify = (signed: SignedStatement): boolean => {
     const reason = whyNotSigned(signed, foundation);
@@ -90,11 +89,6 @@ export function resolve(statements: Iterable<SignedStatement>, meshId: string): 
   for (const signed of foundation.members.values()) standing.set(signed.key, signed);
   for (const signed of members) verify(signed);
 
-  for (const signed of rest) {
-    if (!isKind(signed, "mesh-secret") || signed.statement.epoch <= foundation.epoch) continue;
-    const byAuthority = signed.isSignedByKey({ kind: "authority" }, foundation.authority);
-    if (byAuthority) foundation.epoch = signed.statement.epoch;
-  }
   for (const signed of rest) if (!isKind(signed, "dating") && !isKind(signed, "token-logout")) settle(signed);
   for (const signed of standing.values())
     if (isKind(signed, "api-token")) foundation.apiTokens.set(signed.statement.id, signed.statement);

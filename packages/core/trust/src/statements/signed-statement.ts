@@ -172,7 +172,6 @@ export function keyOf(statement: Statement): string {
     case "revocation":
       return `${statement.by === statement.node ? "departure" : "revocation"}/${statement.node}`;
     case "member":
-    case "mesh-secret":
     case "certificate-request":
     case "certificate":
     case "ended-grants":

@@ -30,8 +30,6 @@ export interface Foundation {
   readonly members: ReadonlyMap<string, Signed<"member">>;
   /** Filled before the logouts of tokens are checked. */
   readonly apiTokens: ReadonlyMap<string, StatementOf<"api-token">>;
-  /** The highest mesh secret epoch that the authority has issued. */
-  readonly epoch: number;
 }
 
 /** @returns why the statement's signatures are invalid; undefined if they are valid */
@@ -59,8 +57,6 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
       return whyNoMember(signed as Signed<"member">, byAuthority, foundation);
     case "revocation":
       return whyNoRevocation(signed as Signed<"revocation">, byAuthority, foundation);
-    case "mesh-secret":
-      return byAuthority ? undefined : whyNoSponsoredSecret(signed as Signed<"mesh-secret">, foundation);
     case "certificate-request":
     case "ended-sessions":
     case "root-report":
@@ -152,16 +148,6 @@ function whyNoRevocation(
   }
   if (!by.startsWith("user-")) return "a node can only revoke itself";
   return byAuthority ? undefined : "it is not signed by the authority";
-}
-
-function whyNoSponsoredSecret(signed: Signed<"mesh-secret">, foundation: Foundation): string | undefined {
-  const { node, epoch } = signed.statement;
-  const member = foundation.members.get(node)?.statement;
-  if (member?.admittedBy.kind !== "join-token") return "it is not signed by the authority";
-  const { sponsor } = member.admittedBy;
-  if (!signed.isSignedByNode(sponsor)) return "it is not signed by the authority or the node's sponsor";
-  // A sponsor can forward a secret but cannot start an epoch.
-  return epoch <= foundation.epoch ? undefined : "the authority has not started that epoch";
 }
 
 /** A thief with a node's card must not be able to extend tokens, or have them kept, indefinitely. */

@@ -104,12 +104,6 @@ export const revocationSchema = statement("revocation", {
   keepsSignatures: z.literal(true).optional(),
 });
 
-export const meshSecretSchema = statement("mesh-secret", {
-  node: nodeIdSchema,
-  epoch: z.int().min(1),
-  box: boxSchema,
-});
-
 export const certificateRequestSchema = statement("certificate-request", {
   node: nodeIdSchema,
   /** PKCS #10, PEM, for the key of the node's own certificate authority. */
@@ -435,7 +429,6 @@ export const statementSchema = z.discriminatedUnion("kind", [
   authoritySchema,
   memberSchema,
   revocationSchema,
-  meshSecretSchema,
   certificateRequestSchema,
   certificateSchema,
   rootSchema,

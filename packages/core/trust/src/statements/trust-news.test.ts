@@ -30,7 +30,7 @@ describe("TrustNews", () => {
     const [witness, revoked] = [fixture.peer(1), fixture.peer(2)];
     const { node } = revoked.node;
     expect(witness.trust.view.members.has(node)).toBe(true);
-    const statements = await revocationStatements(trust, trust.view, node, "stolen", authority);
+    const statements = revocationStatements(trust, trust.view, node, "stolen", authority);
     await fixture.finish(trust.publish(statements));
     await fixture.until(() => !witness.trust.view.members.has(node), 1_000);
   });
@@ -44,9 +44,7 @@ describe("TrustNews", () => {
     const fixture = await withoutReplicators(5, line);
     const { trust, authority } = fixture.mesh;
     const { node } = fixture.peer(4).node;
-    await fixture.finish(
-      trust.publish(await revocationStatements(trust, trust.view, node, "stolen", authority)),
-    );
+    await fixture.finish(trust.publish(revocationStatements(trust, trust.view, node, "stolen", authority)));
     await fixture.until(() => !fixture.peer(3).trust.view.members.has(node), 3_000);
   });
 
@@ -60,7 +58,7 @@ describe("TrustNews", () => {
     const known = trust.sign(role, [authority]);
     await fixture.peer(1).trust.merge([known]);
     const { node } = fixture.peer(3).node;
-    const [revocation] = await revocationStatements(trust, trust.view, node, "stolen", authority);
+    const [revocation] = revocationStatements(trust, trust.view, node, "stolen", authority);
     await fixture.finish(trust.publish(revocation === undefined ? [] : [revocation, known]));
     const { trust: last } = fixture.peer(2);
     await fixture.until(() => !last.view.members.has(node), 3_000);

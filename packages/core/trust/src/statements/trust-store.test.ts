@@ -77,12 +77,7 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
     it("persists its initial statements", async () => {
       const { machine, store, meshId, envelopes } = await created();
       const keys = envelopes.map((envelope) => readEnvelope(envelope).key).sort();
-      expect([store.meshId, keysOf(store), store.lastSeenMs(), store.secrets()]).toEqual([
-        meshId,
-        keys,
-        0,
-        [],
-      ]);
+      expect([store.meshId, keysOf(store), store.lastSeenMs()]).toEqual([meshId, keys, 0]);
       await store.close();
       const next = opened(machine);
       expect([next.meshId, keysOf(next)]).toEqual([meshId, keys]);
@@ -135,22 +130,13 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
       await next.close();
     });
 
-    it("persists the last time in whole milliseconds, and the secrets newest first", async () => {
+    it("persists the last time in whole milliseconds", async () => {
       const { machine, store } = await created();
       store.rememberTime(1_234.9);
       store.rememberTime(1_000.5);
-      store.keepSecrets([{ epoch: 9, sealed: "nine" }]);
-      store.keepSecrets([
-        { epoch: 1, sealed: "one" },
-        { epoch: 3, sealed: "three" },
-      ]);
       await store.close();
       const next = opened(machine);
       expect(next.lastSeenMs()).toBe(1_000);
-      expect(next.secrets()).toEqual([
-        { epoch: 3, sealed: "three" },
-        { epoch: 1, sealed: "one" },
-      ]);
       await next.close();
     });
 
@@ -162,8 +148,6 @@ function describeTrustStoreContract(name: string, make: () => TrustMachine): voi
         () => store.change([], ["genesis"]),
         () => store.lastSeenMs(),
         () => store.rememberTime(1),
-        () => store.secrets(),
-        () => store.keepSecrets([]),
       ];
       for (const call of calls) expect(call).toThrow(code("UNAVAILABLE"));
     });
@@ -198,9 +182,8 @@ describe("a simulated trust disk", () => {
     const store = opened(disk);
     dead.change([], ["genesis"]);
     dead.rememberTime(77);
-    dead.keepSecrets([{ epoch: 1, sealed: "one" }]);
     await dead.close();
-    expect([keysOf(store), store.lastSeenMs(), store.secrets()]).toEqual([all, 0, []]);
+    expect([keysOf(store), store.lastSeenMs()]).toEqual([all, 0]);
     store.change([], ["genesis"]);
     expect(keysOf(dead)).toEqual(all);
   });

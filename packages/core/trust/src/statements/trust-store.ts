@@ -13,6 +13,7 @@ import {
 import { syncPath } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
+import { isMeshSecretKey } from "../migrations/mesh-secrets.ts";
 import { keptStatements } from "./precedence.ts";
 import { readEnvelope, type SignedStatement } from "./signed-statement.ts";
 import { type Envelope, meshIdSchema } from "./statements.ts";
@@ -26,7 +27,6 @@ const trustTables: Tables = {
     database.exec(`
       CREATE TABLE mesh (id TEXT NOT NULL) STRICT;
       CREATE TABLE envelopes (key TEXT PRIMARY KEY, envelope TEXT NOT NULL) STRICT;
-      CREATE TABLE secrets (epoch INTEGER NOT NULL, sealed TEXT NOT NULL) STRICT;
       CREATE TABLE clock (last_seen_ms INTEGER NOT NULL) STRICT;
     `),
 };
@@ -35,14 +35,7 @@ const FILE_NAME = "trust.db";
 
 const meshRowSchema = z.object({ id: meshIdSchema });
 const envelopeRowSchema = z.object({ key: z.string(), envelope: z.string() });
-const secretRowSchema = z.object({ epoch: z.int(), sealed: z.string() });
 const clockRowSchema = z.object({ last_seen_ms: z.int() });
-
-/** A mesh secret as stored, sealed with the node's own key. */
-export interface StoredSecret {
-  readonly epoch: number;
-  readonly sealed: string;
-}
 
 export interface StoredStatements {
   readonly statements: readonly SignedStatement[];
@@ -105,6 +98,7 @@ export class TrustStore {
     const statements: SignedStatement[] = [];
     const damaged: string[] = [];
     for (const row of this.#rows(envelopeRowSchema, "SELECT key, envelope FROM envelopes")) {
+      if (isMeshSecretKey(row.key)) continue;
       try {
         statements.push(readEnvelope(JSON.parse(row.envelope)));
       } catch (error) {
@@ -139,19 +133,6 @@ export class TrustStore {
     this.#inTransaction(() => {
       this.#database.run("DELETE FROM clock");
       this.#database.run("INSERT INTO clock (last_seen_ms) VALUES (?)", Math.floor(nowMs));
-    });
-  }
-
-  secrets(): readonly StoredSecret[] {
-    return this.#rows(secretRowSchema, "SELECT epoch, sealed FROM secrets ORDER BY epoch DESC");
-  }
-
-  /** Replaces all stored secrets. */
-  keepSecrets(secrets: readonly StoredSecret[]): void {
-    this.#inTransaction(() => {
-      this.#database.run("DELETE FROM secrets");
-      for (const { epoch, sealed } of secrets)
-        this.#database.run("INSERT INTO secrets (epoch, sealed) VALUES (?, ?)", epoch, sealed);
     });
   }
 

@@ -50,7 +50,6 @@ export interface TrustView {
   readonly authorityBoxes: StatementOf<"authority"> | undefined;
   readonly certificateRequests: ReadonlyMap<NodeId, StatementOf<"certificate-request">>;
   readonly certificates: ReadonlyMap<NodeId, StatementOf<"certificate">>;
-  readonly meshSecrets: ReadonlyMap<NodeId, StatementOf<"mesh-secret">>;
   /** All that are not deleted, disabled ones included. */
   readonly users: ReadonlyMap<UserId, StatementOf<"user">>;
   /** The names of deleted users, to attribute what they signed. Another user may have the same name by now. */
@@ -175,7 +174,6 @@ export function viewOf(
     authorityBoxes,
     certificateRequests: indexed(all("certificate-request"), "node", isOfMember),
     certificates: indexed(all("certificate"), "node", isOfMember),
-    meshSecrets: indexed(all("mesh-secret"), "node", isOfMember),
     users,
     ...removedAmong(all("user"), byKind),
     lastKeepers: new Set(keepers.map(({ id }) => id)),

@@ -57,7 +57,6 @@ function withdrawalIn(statement: Statement): readonly unknown[] | undefined {
     case "dating":
     case "genesis":
     case "member":
-    case "mesh-secret":
     case "renamed-grant":
     case "root-report":
       return undefined;

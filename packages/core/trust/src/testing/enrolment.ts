@@ -11,13 +11,11 @@ import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { Emitter, SerialQueue, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MeshError, NodeId } from "@pi-controller/schema";
-import { type JoinTokenSecret, type NodeKey, newSetupCode } from "../crypto/index.ts";
+import { type JoinTokenSecret, newSetupCode } from "../crypto/index.ts";
 import { createEnrolment } from "../enrolment/member/enrolment.ts";
 import type { Enrolment, EnrolmentComponents } from "../enrolment/member/types.ts";
-import { ownMeshSecret } from "../enrolment/pending/mesh-binding.ts";
 import { UnclaimedNode, type UnclaimedNodeComponents } from "../enrolment/pending/unclaimed-node.ts";
 import type { ActingUser } from "../keys.ts";
-import type { KnownSecrets } from "../statements/building/authority.ts";
 import { passwordKeyring } from "../statements/keyring.ts";
 import { Trust } from "../statements/trust.ts";
 import { TrustStore } from "../statements/trust-store.ts";
@@ -190,7 +188,6 @@ export class EnrolmentFixture {
       trust,
       keyring: passwordKeyring({ trust, hasher }),
       nodeKey: node.key,
-      secrets: await knownSecrets(trust, node.key),
       clock: this.clock,
       random: seededRandom(1),
       logger: silentLogger,
@@ -269,23 +266,6 @@ export class EnrolmentFixture {
     void trust.close();
     return trust;
   }
-}
-
-/** The mesh secrets of a member, without the service that keeps them on a disk. */
-export async function knownSecrets(trust: Trust, key: NodeKey): Promise<KnownSecrets> {
-  let newest = await ownMeshSecret(trust.view, key);
-  trust.observe((view) => {
-    if (!view.members.has(key.node)) return;
-    void ownMeshSecret(view, key).then((secret) => {
-      newest = secret;
-    });
-  });
-  return {
-    get newest() {
-      return newest;
-    },
-    contested: false,
-  };
 }
 
 /** The first admin of a mesh. */

@@ -4,10 +4,8 @@ import { AddressBook, type Network } from "@pi-controller/mesh";
 import { SimulatedNetwork } from "@pi-controller/mesh/simulated";
 import { type Random, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { toBase64Url } from "../crypto/encoding.ts";
-import { meshSecretStatements } from "../statements/building/mesh-secrets.ts";
 import { trustIntroduction } from "../statements/introduction.ts";
 import { memberGater } from "../statements/member-gater.ts";
-import type { StatementOf } from "../statements/statements.ts";
 import type { Trust } from "../statements/trust.ts";
 import { TrustReplicator } from "../statements/trust-replicator.ts";
 import { type TestMesh, testMesh } from "./mesh.ts";
@@ -49,7 +47,7 @@ export class TrustFixture {
 
   /** Has the authority admit a node, in the trust of the first member. */
   async admit(node: TestNode, version = 1): Promise<void> {
-    const { trust, authority, founded } = this.mesh;
+    const { trust, authority } = this.mesh;
     const entry = {
       kind: "member",
       version,
@@ -57,10 +55,7 @@ export class TrustFixture {
       boxKey: toBase64Url(node.key.box.publicKey),
       admittedBy: { kind: "authority", user: authority.user.user.id },
     } as const;
-    const envelope = trust.sign(entry, [authority]);
-    const member = JSON.parse(envelope.statement) as StatementOf<"member">;
-    const secrets = await meshSecretStatements(trust, [member], founded.meshSecret, authority);
-    await trust.publish([envelope, ...secrets]);
+    await trust.publish([trust.sign(entry, [authority])]);
   }
 
   /** Starts a peer that knows what the first member knows now. */

@@ -2,20 +2,12 @@ import { MeshError } from "@pi-controller/schema";
 import { keptStatements } from "../statements/precedence.ts";
 import { readEnvelope, type SignedStatement } from "../statements/signed-statement.ts";
 import type { Envelope } from "../statements/statements.ts";
-import type { StoredSecret, StoredStatements, TrustStore } from "../statements/trust-store.ts";
+import type { StoredStatements, TrustStore } from "../statements/trust-store.ts";
 
 /** The members of `TrustStore` that a peer uses. */
 type Stored = Pick<
   TrustStore,
-  | "meshId"
-  | "statements"
-  | "change"
-  | "lastSeenMs"
-  | "rememberTime"
-  | "secrets"
-  | "keepSecrets"
-  | "sync"
-  | "close"
+  "meshId" | "statements" | "change" | "lastSeenMs" | "rememberTime" | "sync" | "close"
 >;
 
 /** Parsed envelopes, shared by all machines of a simulation so that each is parsed once. */
@@ -27,7 +19,6 @@ export interface TrustContent {
   readonly envelopes: ReadonlyMap<string, Envelope>;
   /** Keys of corrupted statements. */
   readonly damaged: ReadonlySet<string>;
-  readonly secrets: readonly StoredSecret[];
   readonly lastSeenMs: number;
 }
 
@@ -90,7 +81,6 @@ export class SimulatedTrustDisk {
       meshId,
       envelopes: new Map(statements.map(({ key, envelope }) => [key, envelope])),
       damaged: new Set(),
-      secrets: [],
       lastSeenMs: 0,
     };
     return this.open() as Stored;
@@ -175,14 +165,6 @@ class SimulatedTrustStore implements Stored {
 
   rememberTime(nowMs: number): void {
     this.#write({ lastSeenMs: Math.floor(nowMs) });
-  }
-
-  secrets(): readonly StoredSecret[] {
-    return this.#read().secrets;
-  }
-
-  keepSecrets(secrets: readonly StoredSecret[]): void {
-    this.#write({ secrets: secrets.toSorted((one, other) => other.epoch - one.epoch) });
   }
 
   async sync(): Promise<void> {}

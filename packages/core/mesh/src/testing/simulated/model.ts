@@ -1,6 +1,6 @@
 // Hosts, processes and connections refer to each other. These interfaces let each class do so without importing the others.
 import type { NodeId } from "@pi-controller/schema";
-import type { ConnectionGater, Introduction, NetworkKeys } from "../../gating/ports.ts";
+import type { ConnectionGater, Introduction } from "../../gating/ports.ts";
 import type { Probation } from "../../gating/probation.ts";
 import type { ConnectionReadiness, GatedRequests } from "../../gating/readiness.ts";
 import type { GossipMessage } from "../../network.ts";
@@ -13,7 +13,7 @@ import type { MachineCounters } from "./traffic-counters.ts";
 export interface Trust {
   readonly gater: ConnectionGater;
   readonly introduction: Introduction | undefined;
-  readonly networkKeys: NetworkKeys | undefined;
+  readonly networkKey: Uint8Array | undefined;
 }
 
 /** See `SimulatedHost`. */

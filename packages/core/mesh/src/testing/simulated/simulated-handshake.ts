@@ -1,6 +1,6 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { NetworkKeys } from "../../gating/ports.ts";
 import { notAllowed } from "../../gating/readiness.ts";
 import type { DialResult } from "../../network.ts";
 import type { Host, Peer } from "./model.ts";
@@ -95,20 +95,11 @@ export function shakeHands(
 
 /** Why a dial that reached a process is rejected, if it is. Checks run in the same order as in libp2p. */
 function refusalOf(from: Peer, remote: Peer, expected: NodeId | undefined): string | undefined {
-  if (!isKeyKnown(remote.trust.networkKeys, from.trust.networkKeys?.dialling(expected))) return TURNED_AWAY;
+  if (!isDeepStrictEqual(remote.trust.networkKey, from.trust.networkKey)) return TURNED_AWAY;
   if (expected !== undefined && remote.self !== expected) return "a different peer is at that address";
-  if (!from.probation.admits(remote.self, "outbound")) return notAllowed(remote.self).message;
-  if (!remote.probation.admits(from.self, "inbound")) return TURNED_AWAY;
+  if (!from.probation.admits(remote.self, "self")) return notAllowed(remote.self).message;
+  if (!remote.probation.admits(from.self, { host: from.address })) return TURNED_AWAY;
   return undefined;
-}
-
-/**
- * Whether a listener recognises the dialler's key. `key` is undefined if the dialler has no network cipher.
- */
-function isKeyKnown(listener: NetworkKeys | undefined, key: Uint8Array | undefined): boolean {
-  const accepted = listener?.accepted() ?? [];
-  if (key === undefined) return accepted.length === 0;
-  return accepted.some((known) => Buffer.from(known).equals(key));
 }
 
 function messageOf(error: unknown): string {

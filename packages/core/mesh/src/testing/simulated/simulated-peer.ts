@@ -77,14 +77,14 @@ export class SimulatedPeer implements Network, Gossip, Peer {
   #unsubscribe: Unsubscribe = () => {};
 
   constructor(components: Components, host: Host) {
-    const { addressBook, clock, hub, gater = openGater, introduction, networkKeys } = components;
+    const { addressBook, clock, hub, gater = openGater, introduction, networkKey } = components;
     this.self = host.id;
     this.address = host.address;
     this.host = host;
     this.clock = clock;
     this.#addressBook = addressBook;
     this.#hub = hub;
-    this.trust = { gater, introduction, networkKeys };
+    this.trust = { gater, introduction, networkKey };
     this.probation = new Probation({ ...this.trust, clock });
     this.connections = new PeerConnections({ ...this.trust, addressBook, clock, links: hub.links }, this);
     this.#handlers = new RequestHandlers(components);
@@ -291,7 +291,7 @@ export class SimulatedPeer implements Network, Gossip, Peer {
     const ask = (payload: Uint8Array, timeoutMs: number) =>
       this.#ask(connection, INTRODUCTION_METHOD, payload, { timeoutMs }, true);
     connection.introduced = this.probation
-      .run(peer, connection.dialler === this.self ? "outbound" : "inbound", () =>
+      .run(peer, connection.dialler === this.self ? "self" : { host: connection.remote.address }, () =>
         connection.readiness.introduce(ask),
       )
       .then(() => this.#beReady(connection))

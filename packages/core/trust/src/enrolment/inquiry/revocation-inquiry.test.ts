@@ -43,7 +43,7 @@ afterEach(() => mesh.dispose());
 
 async function revoke({ node }: TestNode): Promise<void> {
   const { authority, trust } = mesh;
-  await trust.publish(await revocationStatements(trust, trust.view, node, "stolen", authority));
+  await trust.publish(revocationStatements(trust, trust.view, node, "stolen", authority));
 }
 
 function questionOf({ node, key }: TestNode, meshId = mesh.trust.view.meshId): RevocationQuestion {
@@ -58,11 +58,9 @@ describe("revocationAnswers", () => {
     expect(envelopes).toHaveLength(1);
   });
 
-  it("return only its sealed mesh secret to a member", async () => {
+  it("return nothing to a member", async () => {
     await revoke(other);
-    const { envelopes } = answerTo(questionOf(lost), { address: ADDRESS });
-    expect(envelopes).toEqual(mesh.trust.envelopes([`mesh-secret/${lost.node}`]));
-    expect(envelopes).toHaveLength(1);
+    expect(answerTo(questionOf(lost), { address: ADDRESS })).toEqual({ envelopes: [] });
   });
 
   it("tell an unknown node that it is not a member", () => {
@@ -158,15 +156,6 @@ describe("RevocationInquiry", () => {
     expect(asked).toEqual(["https://other"]);
     await clock.advance(3_600_000);
     expect(asked).toHaveLength(1);
-  });
-
-  it("fetches a mesh secret that its node has missed", async () => {
-    await revoke(other);
-    expect(known.view.meshSecrets.get(lost.node)?.epoch).toBeUndefined();
-    await start([{ id: mesh.node.node, origins: ["https://first"] }]);
-    await clock.advance(5_000);
-    expect(known.view.meshSecrets.get(lost.node)?.epoch).toBe(2);
-    expect(known.view.members.has(lost.node)).toBe(true);
   });
 
   it("tracks which disconnected members do not know its node", async () => {

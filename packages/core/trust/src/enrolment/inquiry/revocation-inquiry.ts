@@ -75,8 +75,7 @@ export interface RevocationInquiry extends Service {
 
 /**
  * Asks whether this node was revoked when it cannot reach any member. A revoked node cannot connect, so it cannot
- * learn this through the mesh. If it was not revoked, it receives the mesh secret that it lacks, for example after
- * its card was restored from an older copy. The responses are verified like all statements.
+ * learn this through the mesh. The responses are verified like all statements.
  */
 export function revocationInquiry(components: RevocationInquiryComponents): RevocationInquiry {
   const { ask = askMember, clock, logger, nodeKey, random, trust } = components;
@@ -156,7 +155,7 @@ export function revocationInquiry(components: RevocationInquiryComponents): Revo
     note(id, isUnknown === true && !components.isSplit?.());
     if (ticket !== undefined) await followTicket(components, ticket, origin);
     // Nothing else is taken from a sender that has not proven its identity.
-    const keys = ["revocation", "departure", "mesh-secret"].map((kind) => `${kind}/${nodeKey.node}`);
+    const keys = ["revocation", "departure"].map((kind) => `${kind}/${nodeKey.node}`);
     const own = envelopes.filter((envelope) => keys.includes(claimedKey(envelope) ?? ""));
     if (own.length > 0) await trust.merge(own);
     return true;

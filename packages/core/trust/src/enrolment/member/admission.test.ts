@@ -11,7 +11,6 @@ it("sends a new member all statements, or only the essential ones if the mesh is
   expect(needed.length).toBe(all.length - 1);
   const { rejected, view } = verifyAll(needed, mesh.trust.meshId);
   expect(rejected).toEqual([]);
-  expect([view.members.size, view.meshSecrets.size, view.credentials.size]).toEqual([1, 1, 0]);
-  expect(verifyAll(bundleFor("12D3KooWanother", all, 100), mesh.trust.meshId).view.meshSecrets.size).toBe(0);
+  expect([view.members.size, view.credentials.size]).toEqual([1, 0]);
   mesh.dispose();
 });

@@ -2,16 +2,8 @@ import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { AuthorityKey } from "../../keys.ts";
 import { publishOverdue } from "../../statements/building/authority.ts";
-import { meshSecretStatement } from "../../statements/building/mesh-secrets.ts";
 import { claimedKey } from "../../statements/signed-statement.ts";
-import {
-  type Envelope,
-  memberSchema,
-  type SigningKey,
-  type Statement,
-  type StatementOf,
-  statementSchema,
-} from "../../statements/statements.ts";
+import { type Envelope, type Statement, statementSchema } from "../../statements/statements.ts";
 import type { Application } from "../protocol/messages.ts";
 import type { Conversation } from "../protocol/transcript.ts";
 import type { Contact, Contacts } from "./contacts.ts";
@@ -31,8 +23,6 @@ export interface AdmissionInput {
   readonly application: Application;
   /** Creates the member entry if there is no usable one. Called inside the queue. @throws MeshError */
   entry(): Envelope;
-  /** Signs the mesh secret for the node: the authority, or this node as its sponsor. */
-  readonly signer: SigningKey;
 }
 
 /** Adds a member to the roster, and announces a new one under the name that it has got there, which may have a suffix. */
@@ -64,7 +54,7 @@ export type Admission = ReturnType<typeof createAdmission>;
  * that believes it is a member really is one. Admissions are serialized, so that an existing entry is found and an
  * interrupted admission resumes.
  */
-export function createAdmission({ logger, nodeKey, secrets, spread, trust }: EnrolmentComponents) {
+export function createAdmission({ logger, nodeKey, spread, trust }: EnrolmentComponents) {
   const turns = new SerialQueue();
 
   return {
@@ -79,14 +69,11 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
         // An entry with different keys is from an earlier enrolment that the node no longer remembers.
         const known = trust.view.members.get(node);
         const entry = known?.boxKey === application.boxKey ? undefined : input.entry();
-        const member = entry === undefined ? known : memberSchema.parse(JSON.parse(entry.statement));
-        const envelopes = entry === undefined ? [] : [entry];
-        if (member !== undefined) envelopes.push(...(await secretFor(member, input.signer, entry)));
-        if (envelopes.length > 0) {
-          await trust.publish(envelopes);
+        if (entry !== undefined) {
+          await trust.publish([entry]);
           // The new member cannot spread this itself, because only peers that know it accept it, and this node may go
           // down at any moment.
-          await spread(envelopes);
+          await spread([entry]);
         }
         await enterRequest(node, application.certificateRequest);
         return entry !== undefined;
@@ -105,7 +92,7 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
 
     /** Runs `publishOverdue` in the admission queue. */
     catchUp(authority: AuthorityKey): Promise<void> {
-      return turns.run(() => publishOverdue(trust, secrets, authority));
+      return turns.run(() => publishOverdue(trust, authority));
     },
   };
 
@@ -116,20 +103,6 @@ export function createAdmission({ logger, nodeKey, secrets, spread, trust }: Enr
       "FAILED_PRECONDITION",
       "This node is no longer a member of the mesh, so it cannot admit other nodes",
     );
-  }
-
-  async function secretFor(
-    member: StatementOf<"member">,
-    signer: SigningKey,
-    entry: Envelope | undefined,
-  ): Promise<Envelope[]> {
-    const secret = secrets.newest;
-    if (secret === undefined) {
-      throw new MeshError("FAILED_PRECONDITION", "This node does not have the mesh secret yet");
-    }
-    const given = trust.view.meshSecrets.get(member.node);
-    if (entry === undefined && given !== undefined && given.epoch >= secret.epoch) return [];
-    return [await meshSecretStatement(trust, member, secret, signer)];
   }
 
   /** An invalid request does not block admission, because the node sends another later. */
@@ -179,7 +152,6 @@ function isNeeded(node: NodeId, statement: Statement): boolean {
     case "second-factor":
     case "login-policy":
       return true;
-    case "mesh-secret":
     case "certificate-request":
     case "certificate":
       return statement.node === node;

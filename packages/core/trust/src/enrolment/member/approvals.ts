@@ -41,7 +41,7 @@ export async function approve(
     const admittedBy = { kind: "authority", user: authority.user.user.id } as const;
     const entry = () =>
       trust.sign({ kind: "member", node, boxKey: application.boxKey, admittedBy }, [authority]);
-    const isNew = await admission.enter({ node, application, signer: authority, entry });
+    const isNew = await admission.enter({ node, application, entry });
     const wish = { name, labels, ownName: found.name, addresses };
     const news = { by: acting.principal.userName, joinToken: null, correlationId: acting.correlationId };
     await enterAndAnnounce(components, node, wish, isNew ? news : undefined);

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { newSetupCode, parseJoinToken, toBase64Url } from "../../crypto/index.ts";
 import { wipePaths } from "../../files/secret-files.ts";
 import { DirectNetwork } from "../../testing/direct-network.ts";
-import { actingAs, knownSecrets, TestDiscovery, withoutEffect } from "../../testing/enrolment.ts";
+import { actingAs, TestDiscovery, withoutEffect } from "../../testing/enrolment.ts";
 import { TEST_BUILD_MS, type TestMesh, temporaryDirectory, testCost, testMesh } from "../../testing/mesh.ts";
 import { testNode } from "../../testing/nodes.ts";
 import { UnclaimedNode } from "../pending/unclaimed-node.ts";
@@ -79,7 +79,6 @@ async function memberOf(clock: VirtualClock, id: NodeId, answer: (self: NodeId) 
       unlockAuthority: async () => ({ ...mesh.authority, wipe() {} }),
     },
     nodeKey: mesh.node.key,
-    secrets: await knownSecrets(mesh.trust, mesh.node.key),
     clock,
     random: seededRandom(SEED),
     logger: silentLogger,

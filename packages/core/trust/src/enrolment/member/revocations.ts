@@ -13,9 +13,7 @@ import { joinTokenState } from "./join-tokens.ts";
 import type { Enrolment, EnrolmentComponents } from "./types.ts";
 
 /**
- * Revokes nodes and rotates the mesh secret. The revocation and a new epoch's secret for all other members are
- * published atomically, with no manual step. Revoking a revoked node does nothing, except that a retired one can be
- * declared stolen.
+ * Revokes nodes. Revoking a revoked node does nothing, except that a retired one can be declared stolen.
  */
 export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
   const { events, keyring, nameOf, nodeKey, tellBeforeCut, trust } = components;
@@ -26,13 +24,13 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
     if (!members.has(node) && !revocations.has(node)) {
       throw new MeshError("NOT_FOUND", `${node} is not a member of this mesh`);
     }
-    // Serialized, because each revocation starts the next epoch of the mesh secret.
+    // Serialized, so that concurrent requests revoke a node only once.
     const revoke = async (authority: AuthorityKey) => {
       const view = viewToRevoke(node, retired);
       if (view === undefined) return;
       // Read first, because only members have names.
       const data = { name: nameOf(node), by: acting.principal.userName, reason };
-      const statements = await revocationStatements(
+      const statements = revocationStatements(
         trust,
         view,
         node,
@@ -71,7 +69,7 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
 
   /**
    * Returns a view in which the node is a member, or undefined if it is already revoked. A node that left by itself
-   * still counts as a member, because a thief could have signed the departure and knows the mesh secret.
+   * still counts as a member, because a thief could have signed the departure.
    */
   function viewToRevoke(node: NodeId, isRetiring: boolean): TrustView | undefined {
     const { view } = trust;
@@ -95,9 +93,8 @@ const NOTHING: RevocationAnswer = { envelopes: [] };
 const UNKNOWN: RevocationAnswer = { envelopes: [], isUnknown: true };
 
 /**
- * Tells a revoked node of its revocation, however late it asks, since members no longer talk to it otherwise. An
- * unreachable member gets its sealed mesh secret instead, because a card restored from an old copy has no secret that
- * is still accepted. Keeps no record of callers, and returns nothing to one that impersonates another node or belongs
+ * Tells a revoked node of its revocation, however late it asks, since members no longer talk to it otherwise.
+ * Keeps no record of callers, and returns nothing to one that impersonates another node or belongs
  * to another mesh. The exception is a node of the mesh that this one has replaced, which gets its move ticket.
  */
 export function revocationAnswers({ clock, isSplit, trust }: Components): Enrolment["revocationOf"] {
@@ -113,10 +110,8 @@ export function revocationAnswers({ clock, isSplit, trust }: Components): Enrolm
     if (!verifyEncodedSignature(publicKeyOfNode(node), question, signature)) return NOTHING;
     // The signature covers the mesh id, so the node believes that it is a member.
     if (!revocations.has(node) && !members.has(node)) return isSplit?.() ? NOTHING : UNKNOWN;
-    const keys = revocations.has(node)
-      ? [`revocation/${node}`, `departure/${node}`]
-      : [`mesh-secret/${node}`];
-    return { envelopes: [...trust.envelopes(keys)] };
+    if (!revocations.has(node)) return NOTHING;
+    return { envelopes: [...trust.envelopes([`revocation/${node}`, `departure/${node}`])] };
   };
 }
 

@@ -205,7 +205,6 @@ export class TokenAdmission {
     const isNew = await admission.enter({
       node: node.id,
       application,
-      signer: nodeKey,
       entry: () => {
         const problem = this.#tokenProblem(node);
         if (problem !== null) throw refused(problem);

@@ -20,7 +20,6 @@ import type {
 import type { ExpiringToken, TokenAuthority } from "../../certificates/token-authority.ts";
 import type { NodeKey } from "../../crypto/index.ts";
 import type { ActingUser, AuthorityKey, Keyring } from "../../keys.ts";
-import type { KnownSecrets } from "../../statements/building/authority.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import type { Trust } from "../../statements/trust.ts";
 import type { RequestOrigin } from "../use-cases.ts";
@@ -55,8 +54,6 @@ export interface EnrolmentComponents {
   readonly trust: Trust;
   readonly keyring: Keyring;
   readonly nodeKey: NodeKey;
-  /** `MeshSecrets` of this node. */
-  readonly secrets: KnownSecrets;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -121,7 +118,7 @@ export interface Enrolment extends Service {
   isGoodJoinToken(token: string): boolean;
   revokeJoinToken(id: string, confirmation: Confirmation, acting: ActingUser): Promise<void>;
   /**
-   * Revokes a node and rotates the mesh secret. If it is this node, the response is sent before it stops.
+   * Revokes a node. If it is this node, the response is sent before it stops.
    *
    * @throws MeshError NOT_FOUND if the node was never a member, and as `Keyring`
    */

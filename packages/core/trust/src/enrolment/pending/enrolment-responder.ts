@@ -52,7 +52,7 @@ export interface EnrolmentResponderComponents {
   /** Creates this node's application to a mesh. */
   readonly application: (meshId: string) => Promise<Application>;
   /**
-   * Verifies the whole chain from the mesh id to this node's entry and mesh secret, and stores it.
+   * Verifies the whole chain from the mesh id to this node's entry, and stores it.
    *
    * @param by how the node was admitted
    * @throws MeshError if verification or storing fails, in which case nothing has changed

@@ -1,7 +1,6 @@
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { type JoinTokenSecret, type NodeKey, publicKeyOfSeed, toBase64Url } from "../../crypto/index.ts";
-import { type MeshSecret, meshSecretContext } from "../../statements/building/mesh-secrets.ts";
 import type { Envelope } from "../../statements/statements.ts";
 import { type TrustView, verifyAll } from "../../statements/view.ts";
 
@@ -62,20 +61,19 @@ export function alreadyMember(): MeshError {
 }
 
 /**
- * Verifies the statements of an admission, from the mesh id to this node's entry and the mesh secret, which it must be
- * able to open.
+ * Verifies the statements of an admission, from the mesh id to this node's entry.
  *
  * @param meshId the id authenticated by the set-up code or the join token
  * @param token the join token, if it is what admits the node; the authority must have signed its key
  * @returns the statements to store, and what follows from them
- * @throws MeshError FAILED_PRECONDITION if verification fails, DATA_LOSS if the secret cannot be opened
+ * @throws MeshError FAILED_PRECONDITION if verification fails
  */
-export async function verifyAdmission(
+export function verifyAdmission(
   meshId: string,
   envelopes: readonly Envelope[],
   nodeKey: NodeKey,
   token: JoinTokenSecret | undefined,
-): Promise<{ readonly envelopes: readonly Envelope[]; readonly view: TrustView }> {
+): { readonly envelopes: readonly Envelope[]; readonly view: TrustView } {
   const { view, envelopes: standing } = verifyAll(envelopes, meshId);
   const member = view.members.get(nodeKey.node);
   if (member === undefined) throw refused("it has no valid entry for this node");
@@ -88,23 +86,9 @@ export async function verifyAdmission(
     if (member.admittedBy.token !== token.id)
       throw refused("this node was admitted with a different join token");
   }
-  await ownMeshSecret(view, nodeKey);
   return { envelopes: standing, view };
 }
 
 function refused(why: string): MeshError {
   return new MeshError("FAILED_PRECONDITION", `This node refused to join the mesh: ${why}`);
-}
-
-/** The newest mesh secret that this node was given. @throws MeshError FAILED_PRECONDITION when it has none */
-export async function ownMeshSecret(
-  view: Pick<TrustView, "meshSecrets">,
-  { box, node }: Pick<NodeKey, "box" | "node">,
-): Promise<MeshSecret> {
-  const given = view.meshSecrets.get(node);
-  if (given === undefined) {
-    throw new MeshError("FAILED_PRECONDITION", "This node does not have the mesh secret yet");
-  }
-  const { epoch } = given;
-  return { epoch, secret: await box.open(given.box, meshSecretContext(node, epoch)) };
 }

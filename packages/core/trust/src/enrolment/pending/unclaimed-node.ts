@@ -126,7 +126,7 @@ export class UnclaimedNode implements Service {
         }),
         accept: async (meshId, envelopes, by) => {
           const token = by === "join-token" ? joinToken : undefined;
-          const verified = await verifyAdmission(meshId, envelopes, nodeKey, token);
+          const verified = verifyAdmission(meshId, envelopes, nodeKey, token);
           await components.store(meshId, verified.envelopes);
           if (token === undefined) return;
           // The node is a member by now, and an admin's next login certifies it in any case.

@@ -118,7 +118,7 @@ export const proveAnswerSchema = z.object({ proof: proofSchema, ...application }
 
 export const admitSchema = z.strictObject({
   attempt: nonceSchema,
-  /** Everything that a new member needs, its own entry and mesh secret among it. */
+  /** Everything that a new member needs, its own entry among it. */
   envelopes: z.array(envelopeSchema).min(1).max(MAX_ENVELOPES),
 });
 

@@ -5,7 +5,6 @@ import { type AuthorityKey, packAuthority } from "../../keys.ts";
 import type { Box, Envelope, StatementOf, StatementSigner, UserId } from "../statements.ts";
 import type { Trust } from "../trust.ts";
 import type { TrustView } from "../view.ts";
-import { type MeshSecret, meshSecretStatements, newestEpoch, nextMeshSecret } from "./mesh-secrets.ts";
 
 const ADMIN = "admin";
 const KEY_BYTES = 32;
@@ -68,37 +67,20 @@ function lacksKeepers(view: Pick<TrustView, "users" | "credentials" | "authority
   return keepersOf(view).some(({ id }) => view.authorityBoxes?.boxes[id] === undefined);
 }
 
-/** The mesh secrets that this node has. `MeshSecrets` implements this. */
-export interface KnownSecrets {
-  readonly newest: MeshSecret | undefined;
-  /** Whether other nodes have a different secret for the same epoch. */
-  readonly contested: boolean;
-}
-
 /** Signs and publishes the statements that were waiting for the authority to be unsealed. See `overdueStatements`. */
-export async function publishOverdue(
-  trust: Trust,
-  secrets: KnownSecrets,
-  authority: AuthorityKey,
-): Promise<void> {
-  const overdue = await overdueStatements(trust, trust.view, authority, secrets.newest, secrets.contested);
+export async function publishOverdue(trust: Trust, authority: AuthorityKey): Promise<void> {
+  const overdue = await overdueStatements(trust, trust.view, authority);
   if (overdue.length > 0) await trust.publish(overdue);
 }
 
 /**
- * Builds the repairs that the authority signs whenever it is unsealed. Usually there are none. After a partition, a
- * member may have an old mesh secret, both sides may have changed the secret, a new admin may lack the authority's
- * key, or a user may need to be confirmed as the last admin.
- *
- * @param newest the newest mesh secret that this node has
- * @param contested whether other nodes have a different secret of the same epoch; see `MeshSecrets`
+ * Builds the repairs that the authority signs whenever it is unsealed. Usually there are none. After a partition, a new admin
+ * may lack the authority's key, or a user may need to be confirmed as the last admin.
  */
 export async function overdueStatements(
   signer: StatementSigner,
   view: TrustView,
   authority: AuthorityKey,
-  newest: MeshSecret | undefined,
-  contested = false,
 ): Promise<Envelope[]> {
   const envelopes = [...(view.lastKeepers ?? [])]
     .flatMap((id) => view.users.get(id) ?? [])
@@ -107,12 +89,5 @@ export async function overdueStatements(
       return signer.sign(draft, [authority]);
     });
   if (lacksKeepers(view)) envelopes.push(await authorityStatement(signer, keepersOf(view), authority));
-  const members = [...view.members.values()];
-  if (contested) {
-    envelopes.push(...(await meshSecretStatements(signer, members, nextMeshSecret(view), authority)));
-  } else if (newest !== undefined && newest.epoch === newestEpoch(view)) {
-    const behind = members.filter(({ node }) => (view.meshSecrets.get(node)?.epoch ?? 0) < newest.epoch);
-    envelopes.push(...(await meshSecretStatements(signer, behind, newest, authority)));
-  }
   return envelopes;
 }

@@ -10,7 +10,6 @@ import { type AuthorityKey, type UserKey, unsealedAuthority } from "../../keys.t
 import { meshIdOf, signStatement } from "../signed-statement.ts";
 import type { Envelope, SigningKey, StatementOf, StatementSigner } from "../statements.ts";
 import { authorityStatement } from "./authority.ts";
-import { type MeshSecret, meshSecretStatements, newMeshSecret } from "./mesh-secrets.ts";
 import { newUser } from "./users.ts";
 
 export interface NewFoundation {
@@ -37,7 +36,6 @@ export interface FoundedMesh {
   readonly meshId: string;
   /** The statements that the first member must store. */
   readonly envelopes: readonly Envelope[];
-  readonly meshSecret: MeshSecret;
   /** Unsealed, to sign the first member's remaining statements. The caller must wipe it. */
   readonly authority: AuthorityKey;
 }
@@ -102,18 +100,9 @@ export function newFoundation(mesh: NewFoundation): Foundation {
         admittedBy: { kind: "authority", user: admin.user.id },
       } as const;
       const member = signer.sign(entry, [authority]);
-      const meshSecret = newMeshSecret(1);
-      const members = [JSON.parse(member.statement) as StatementOf<"member">];
       return {
         meshId: meshIdOf(genesis),
-        envelopes: [
-          genesis,
-          await authorityStatement(signer, keepers, authority),
-          ...users,
-          member,
-          ...(await meshSecretStatements(signer, members, meshSecret, authority)),
-        ],
-        meshSecret,
+        envelopes: [genesis, await authorityStatement(signer, keepers, authority), ...users, member],
         authority,
       };
     },

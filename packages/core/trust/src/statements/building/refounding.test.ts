@@ -154,11 +154,11 @@ describe("a mesh recreated from a backup", () => {
     expect(() => verifySaved(statements, mesh.trust.meshId, next.node)).toThrow("was not a member");
   });
 
-  it("does not need the original mesh's authority or mesh secrets", () => {
+  it("does not need the original mesh's authority", () => {
     const kinds = savedStatements(mesh.trust).map(
       ({ statement }) => (JSON.parse(statement) as { kind: string }).kind,
     );
     expect(kinds).toContain("credential");
-    for (const kind of ["authority", "mesh-secret"]) expect(kinds).not.toContain(kind);
+    expect(kinds).not.toContain("authority");
   });
 });

@@ -50,22 +50,15 @@ async function chain(): Promise<TestMesh> {
 }
 
 describe("revocationStatements", () => {
-  it("remove one member, keep the nodes it sponsored, and rotate the mesh secret", async () => {
+  it("remove one member, and keep the nodes it sponsored", async () => {
     mesh = await chain();
     const { trust, authority } = mesh;
-    await trust.publish(await revocationStatements(trust, trust.view, second.node, "stolen", authority));
+    await trust.publish(revocationStatements(trust, trust.view, second.node, "stolen", authority));
     expect([...trust.view.members.keys()].sort()).toEqual([first.node, third.node].sort());
     expect(trust.view.usesOf(TOKEN.id)).toBe(1);
-    const epochs = new Map([...trust.view.meshSecrets].map(([node, { epoch }]) => [node, epoch]));
-    expect(epochs).toEqual(
-      new Map([
-        [first.node, 2],
-        [third.node, 2],
-      ]),
+    expect(() => revocationStatements(trust, trust.view, second.node, "", authority)).toThrow(
+      expect.objectContaining({ code: "NOT_FOUND" }),
     );
-    await expect(revocationStatements(trust, trust.view, second.node, "", authority)).rejects.toMatchObject({
-      code: "NOT_FOUND",
-    });
   });
 
   it("keep a grant ended when the node that ended it is revoked, and then its sponsor", async () => {
@@ -79,7 +72,7 @@ describe("revocationStatements", () => {
     ]);
     await endGrants({ trust, nodeKey: third.key }, ["devices"], "lamp");
     for (const { node } of [third, second]) {
-      await trust.publish(await revocationStatements(trust, trust.view, node, "dead", authority));
+      await trust.publish(revocationStatements(trust, trust.view, node, "dead", authority));
       expect(trust.view.roles.get("child")?.rules).toEqual([]);
     }
   });
@@ -88,10 +81,9 @@ describe("revocationStatements", () => {
     mesh = await chain();
     const { trust, authority } = mesh;
     await trust.publish([departureStatement(trust, trust.view, second.key)]);
-    await trust.publish(await revocationStatements(trust, trust.view, second.node, "stolen", authority));
+    await trust.publish(revocationStatements(trust, trust.view, second.node, "stolen", authority));
     expect(trust.view.revocations.get(second.node)?.by).toBe(authority.user.user.id);
     expect([...trust.view.members.keys()].sort()).toEqual([first.node, third.node].sort());
-    expect(trust.view.meshSecrets.get(third.node)?.epoch).toBe(2);
   });
 });
 
@@ -166,14 +158,20 @@ describe("a hostile sponsor", () => {
   it("cannot block its revocation with a very high statement version", async () => {
     mesh = await chain();
     const { trust, authority } = mesh;
-    const box = { encapsulated: "A".repeat(43), sealed: "AAAA" };
-    const secret = { kind: "mesh-secret", node: third.node, epoch: 1, box } as const;
+    const admittedBy = { kind: "join-token", token: TOKEN.id, sponsor: second.node } as const;
+    const entry = {
+      kind: "member",
+      node: third.node,
+      boxKey: toBase64Url(third.key.box.publicKey),
+      admittedBy,
+    } as const;
     for (const version of [2 ** 32, 2 ** 48]) {
-      await trust.merge([trust.sign({ ...secret, version }, [second.key])]);
+      await trust.merge([
+        trust.sign({ ...entry, version }, [joinTokenSigningKey(TOKEN), third.key, second.key]),
+      ]);
     }
-    await trust.publish(await revocationStatements(trust, trust.view, second.node, "hostile", authority));
+    await trust.publish(revocationStatements(trust, trust.view, second.node, "hostile", authority));
     expect([...trust.view.members.keys()].sort()).toEqual([first.node, third.node].sort());
-    expect(trust.view.meshSecrets.get(third.node)?.epoch).toBe(2);
   });
 
   it("cannot block its revocation by admitting a member with an invalid box key", async () => {
@@ -184,9 +182,8 @@ describe("a hostile sponsor", () => {
     const entry = { kind: "member", node: fourth.node, boxKey: "A".repeat(43), admittedBy } as const;
     const half = trust.sign(entry, [joinTokenSigningKey(TOKEN), fourth.key]);
     await trust.publish([coSign(half, second.key)]);
-    await trust.publish(await revocationStatements(trust, trust.view, second.node, "hostile", authority));
+    await trust.publish(revocationStatements(trust, trust.view, second.node, "hostile", authority));
     expect(trust.view.members.has(second.node)).toBe(false);
-    expect(trust.view.meshSecrets.get(third.node)?.epoch).toBe(2);
   });
 });
 

@@ -3,23 +3,22 @@ import type { NodeKey } from "../../crypto/index.ts";
 import type { AuthorityKey } from "../../keys.ts";
 import { type Envelope, MAX_KEPT_TOKENS, type StatementSigner } from "../statements.ts";
 import type { TrustView } from "../view.ts";
-import { meshSecretStatements, nextMeshSecret } from "./mesh-secrets.ts";
 
 /**
- * Builds the statements that revoke a member, which must be published together: the revocation, re-signed entries for
- * the nodes that it sponsored, and a new mesh secret for all other members.
+ * Builds the statements that revoke a member, which must be published together: the revocation, and re-signed entries for
+ * the nodes that it sponsored.
  *
- * @param node a member, or a node that has left and still knows the secret
+ * @param node a member, or a node that has left
  * @throws MeshError NOT_FOUND if the node is neither
  */
-export async function revocationStatements(
+export function revocationStatements(
   signer: StatementSigner,
   view: TrustView,
   node: NodeId,
   reason: string,
   authority: AuthorityKey,
   meaning: "retired" | "stolen" = "stolen",
-): Promise<Envelope[]> {
+): Envelope[] {
   const departure = view.revocations.get(node);
   const left = departure?.by === node ? departure.memberVersion : undefined;
   const memberVersion = view.members.get(node)?.version ?? left;
@@ -33,12 +32,10 @@ export async function revocationStatements(
   const revocation = signer.sign({ kind: "revocation", node, memberVersion, reason, by, ...retirement }, [
     authority,
   ]);
-  const others = [...view.members.values()].filter((member) => member.node !== node);
   return [
     revocation,
     ...adoptSponsored(signer, view, node, authority),
     ...adoptEndedGrants(signer, view, authority),
-    ...(await meshSecretStatements(signer, others, nextMeshSecret(view), authority)),
   ];
 }
 

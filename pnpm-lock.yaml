@@ -777,9 +777,6 @@ importers:
       '@noble/curves':
         specifier: 2.5.2
         version: 2.5.2
-      '@peculiar/asn1-csr':
-        specifier: 3.3.1
-        version: 3.3.1(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@peculiar/asn1-schema':
         specifier: 3.3.1
         version: 3.3.1(asn1js@4.1.0)
@@ -804,9 +801,6 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
-      '@scure/base':
-        specifier: 2.5.1
-        version: 2.5.1
       ipaddr.js:
         specifier: 2.5.0
         version: 2.5.0

@@ -69,7 +69,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
         const { privateKey, publicKey: subjectKey } = newKeyPair();
         const names = { dnsNames: [], ipAddresses: [], [kind]: [host] };
         const life = { notBeforeMs: nowMs - DAY_MS, notAfterMs: nowMs + DAY_MS };
-        const cert = buildCertificate(
+        const cert = await buildCertificate(
           { commonName: "site", subjectKey, usage: "server", names, ...life },
           issuer,
         );

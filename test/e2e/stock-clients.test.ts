@@ -71,7 +71,7 @@ async function clientCertificateFrom(peer: PeerProcess): Promise<Record<string, 
   const { body, status } = await peer.send("POST", "/api/v2/client-certificates", {
     userId: (await peer.session()).principal?.userId,
     name: "laptop",
-    request: buildRequest("laptop", keys),
+    request: await buildRequest("laptop", keys),
     expiresInDays: 1,
     password: peer.access.password,
   });
@@ -106,17 +106,23 @@ async function serveAs(
   const cwd = cleanup.temporaryDirectory();
   const { privateKey, publicKey: key } = newKeyPair();
   writeFileSync(join(cwd, "key"), privateKey.export({ type: "pkcs8", format: "pem" }));
-  const files = leaves.map(([name, issuer], index) => {
+  const files = leaves.map(async ([name, issuer], index) => {
     // No addresses, which grpcio would refuse for another reason.
     const names = { dnsNames: [name], ipAddresses: [] };
-    const leaf = buildCertificate(
+    const leaf = await buildCertificate(
       { ...leafTemplate({ name: "site", key, names }, Date.now()), names },
       issuer,
     );
     writeFileSync(join(cwd, `chain-${index}`), leaf + issuer.chain);
     return `chain-${index}`;
   });
-  const [program = "", ...args] = [...host.wrapper, process.execPath, SERVER, "key", ...files];
+  const [program = "", ...args] = [
+    ...host.wrapper,
+    process.execPath,
+    SERVER,
+    "key",
+    ...(await Promise.all(files)),
+  ];
   const child = spawn(program, args, { cwd, stdio: ["ignore", "pipe", "inherit"] });
   cleanup.add(() => child.kill());
   const [line] = (await once(createInterface(child.stdout), "line")) as [string];

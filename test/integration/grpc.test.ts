@@ -45,7 +45,7 @@ async function issueCertificate(): Promise<void> {
   const { body, status } = await peer.send("POST", "/api/v2/client-certificates", {
     userId: (await peer.session()).principal?.userId,
     name: "grpc",
-    request: buildRequest("grpc", keys),
+    request: await buildRequest("grpc", keys),
     expiresInDays: 1,
     password: peer.access.password,
   });

@@ -253,8 +253,8 @@ describeStore("three etcds", () => {
         }),
       env,
     });
-    const credentials = createEtcdCredentials();
-    const server = createServerCertificate(credentials["ca.key"], {
+    const credentials = await createEtcdCredentials();
+    const server = await createServerCertificate(credentials["ca.key"], {
       dnsNames: [],
       ipAddresses: processes.hosts,
     });
@@ -275,7 +275,7 @@ describeStore("three etcds", () => {
   describeObjectStoreContract(() => retrying(store));
 
   it("reject the certificate of another store", async () => {
-    const other = createEtcdCredentials();
+    const other = await createEtcdCredentials();
     const tls = { ...location.tls, cert: other["client.crt"], key: other["client.key"] };
     const stranger = new EtcdStore({ ...location, tls });
     await expect(stranger.get({ partition: 100, id: "empty" })).rejects.toMatchObject({

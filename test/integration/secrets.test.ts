@@ -220,7 +220,7 @@ it("no secret appears in any log, event, document, file, metric or response", as
   const issued = await first.send("POST", "/api/v2/client-certificates", {
     userId: mona.id,
     name: "ci",
-    request: buildRequest("ci", keys),
+    request: await buildRequest("ci", keys),
     expiresInDays: 1,
     password: access.password,
   });

@@ -43,8 +43,8 @@ export async function startAcmeServers(cleanup: Cleanup, host: Host): Promise<Ac
   const knot = save("knot.conf", knotConfig(directory, save("zone", ZONE), tsigSecret));
   await start(["/usr/sbin/knotd", "--config", knot], "loaded, serial");
 
-  const authority = outsideAuthority();
-  const { cert, key } = authority.issue(["localhost"]);
+  const authority = await outsideAuthority();
+  const { cert, key } = await authority.issue(["localhost"]);
   const pebble = {
     listenAddress: "127.0.0.1:14000",
     managementListenAddress: "127.0.0.1:15000",

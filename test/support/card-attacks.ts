@@ -71,7 +71,7 @@ export async function tlsAs(cleanup: Cleanup, card: StolenCard, name: string): P
   const authorityKey = createPrivateKey(readFileSync(join(card.directory, "node-authority.key")));
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const names = { dnsNames: [name], ipAddresses: [] };
-  const leaf = buildCertificate(leafTemplate({ name, key: publicKey, names }, Date.now()), {
+  const leaf = await buildCertificate(leafTemplate({ name, key: publicKey, names }, Date.now()), {
     commonName: "pi-s authority",
     privateKey: authorityKey,
     publicKey: createPublicKey(authorityKey),

@@ -23,7 +23,7 @@ export interface Login {
 /** Issues a client certificate to a user, and presents it to a peer that has a certificate under the mesh's root. */
 export async function logInWithCertificate(peer: PeerProcess, userId: string): Promise<Login> {
   const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const request = { userId, name: "robot", request: buildRequest("robot", keys), expiresInDays: 30 };
+  const request = { userId, name: "robot", request: await buildRequest("robot", keys), expiresInDays: 30 };
   const issued = (await confirmed(peer, "client-certificates", request)) as NewClientCertificate;
   const ca = await (await fetch(`${peer.url}/root.pem`)).text();
   const key = keys.privateKey.export({ type: "pkcs8", format: "pem" });

@@ -14,10 +14,10 @@ function entryWith(certificate: string) {
   return entryNodes(components as unknown as Parameters<typeof entryNodes>[0])[0];
 }
 
-it("lists the key that signs a node's certificates", () => {
-  const { intermediate, issue } = outsideAuthority();
+it("lists the key that signs a node's certificates", async () => {
+  const { intermediate, issue } = await outsideAuthority();
   const key = Buffer.from(entryWith(intermediate)?.issuerKey ?? "", "base64");
-  const leaf = new X509Certificate(issue(["pi-a.local"]).leaf);
+  const leaf = new X509Certificate((await issue(["pi-a.local"])).leaf);
   expect(leaf.verify(createPublicKey({ key, format: "der", type: "spki" }))).toBe(true);
 });
 

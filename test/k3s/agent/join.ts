@@ -163,7 +163,7 @@ async function requestCertificate(
       "k3s-node-password": password,
       "k3s-node-ip": node.addresses.join(","),
     },
-    body: Buffer.from(buildRequest(node.name, keys).replaceAll(/-----[^-]+-----|\s/g, ""), "base64"),
+    body: Buffer.from((await buildRequest(node.name, keys)).replaceAll(/-----[^-]+-----|\s/g, ""), "base64"),
   };
   const former = formerClient(access.serverCa, directory);
   let answer = await (former ?? access.https).ask(url, request).finally(() => former?.close());

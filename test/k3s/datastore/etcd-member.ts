@@ -21,7 +21,7 @@ export const clientUrl = (address: string): string => `https://${address}:2379`;
 const peerUrl = (address: string): string => `https://${address}:2380`;
 
 /** Makes `tls/etcd/client.crt`, with which K3s and the API server reach etcd. */
-export function etcdClientCertificate(files: ClusterFiles): KeyPair {
+export function etcdClientCertificate(files: ClusterFiles): Promise<KeyPair> {
   return files.leaf("etcd/client", "etcd/server-ca", { commonName: "etcd-client", usage: "client" });
 }
 
@@ -71,14 +71,18 @@ export class EtcdMember implements Etcd {
     return this.#ownClient;
   }
 
+  /** `etcdClientCertificate` must have been made. */
   #clientOf(url: string): EtcdClient {
-    const { certificate, key } = etcdClientCertificate(this.#files);
+    const [certificate, key] = [
+      this.#files.read("tls/etcd/client.crt"),
+      this.#files.read("tls/etcd/client.key"),
+    ];
     const ca = this.#files.authority("etcd/server-ca").certificate;
     return new EtcdClient(new HttpsClient({ ca, cert: certificate, key }), url);
   }
 
   async restart(): Promise<void> {
-    this.#start({});
+    await this.#start({});
     await this.#untilHealthy();
     // K3s never gets past this after a change of address (`Test` in pkg/etcd/etcd.go, commit 001bb933).
     const own = peerUrl(this.#address);
@@ -91,7 +95,7 @@ export class EtcdMember implements Etcd {
 
   async createCluster(): Promise<void> {
     this.#makeName();
-    this.#start({ "initial-cluster": `${this.name}=${peerUrl(this.#address)}` });
+    await this.#start({ "initial-cluster": `${this.name}=${peerUrl(this.#address)}` });
     await this.#untilHealthy();
   }
 
@@ -99,6 +103,7 @@ export class EtcdMember implements Etcd {
   async join(members: readonly Member[]): Promise<void> {
     const other = members.find(({ clientUrls, isLearner }) => clientUrls.length > 0 && !isLearner);
     if (other === undefined) throw new FatalError("the cluster has no member of etcd that answers");
+    await etcdClientCertificate(this.#files);
     const client = this.#clientOf(other.clientUrls[0] as string);
     const own = peerUrl(this.#address);
     // A member left by this machine's earlier attempt would count towards the majority, but never answer.
@@ -115,7 +120,7 @@ export class EtcdMember implements Etcd {
       client.addLearner(own),
     );
     const named = all.map(({ name, peerUrls: [url] }) => `${url === own ? this.name : name}=${url}`);
-    this.#start({ "initial-cluster": named.join(","), "initial-cluster-state": "existing" });
+    await this.#start({ "initial-cluster": named.join(","), "initial-cluster-state": "existing" });
     const id = all.find(({ peerUrls }) => peerUrls.includes(own))?.id ?? "";
     await this.#retry(/learner|unhealthy cluster|timed out/, () => client.promote(id));
     await this.#untilHealthy();
@@ -146,7 +151,7 @@ export class EtcdMember implements Etcd {
   /** The member gets a new name and the present address (`Reset` in K3s' pkg/etcd/etcd.go, commit 001bb933). */
   async forgetOthers(): Promise<void> {
     this.#makeName();
-    this.#start({ "force-new-cluster": "true" });
+    await this.#start({ "force-new-cluster": "true" });
     await this.#untilHealthy();
     for (const { id } of await this.members()) await this.#client.setPeerUrl(id, peerUrl(this.#address));
   }
@@ -155,7 +160,7 @@ export class EtcdMember implements Etcd {
     this.#files.write(MEMBER_NAME, newMemberName(this.#options.node));
   }
 
-  #start(more: Readonly<Record<string, string>>): void {
+  async #start(more: Readonly<Record<string, string>>): Promise<void> {
     const { node, extraFlags } = this.#options;
     const address = this.#address;
     const leaf = {
@@ -163,8 +168,9 @@ export class EtcdMember implements Etcd {
       dnsNames: ["localhost", node.name],
       ipAddresses: ["127.0.0.1", address],
     };
-    this.#files.leaf("etcd/server-client", "etcd/server-ca", leaf);
-    this.#files.leaf("etcd/peer-server-client", "etcd/peer-ca", leaf);
+    await etcdClientCertificate(this.#files);
+    await this.#files.leaf("etcd/server-client", "etcd/server-ca", leaf);
+    await this.#files.leaf("etcd/peer-server-client", "etcd/peer-ca", leaf);
     const tls = this.#files.path("tls/etcd");
     const flags = {
       name: this.name,

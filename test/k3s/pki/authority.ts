@@ -28,7 +28,7 @@ export interface Leaf {
 }
 
 /** A self-signed CA, valid for ten years. K3s never renews these. */
-export function makeAuthority(commonName: string): KeyPair {
+export async function makeAuthority(commonName: string): Promise<KeyPair> {
   const { privateKey, publicKey } = makeKey();
   const now = Date.now();
   const template = {
@@ -39,19 +39,19 @@ export function makeAuthority(commonName: string): KeyPair {
     authority: { pathLength: 0 },
   };
   return {
-    certificate: buildCertificate(template, { commonName, privateKey, publicKey }),
+    certificate: await buildCertificate(template, { commonName, privateKey, publicKey }),
     key: toPem(privateKey),
   };
 }
 
 /** Issues a one-year certificate with a new key. Its validity starts with the CA's, so an earlier clock rejects both. */
-export function issue(authority: KeyPair, leaf: Leaf): KeyPair {
+export async function issue(authority: KeyPair, leaf: Leaf): Promise<KeyPair> {
   const { privateKey, publicKey } = makeKey();
-  return { certificate: certify(authority, leaf, publicKey), key: toPem(privateKey) };
+  return { certificate: await certify(authority, leaf, publicKey), key: toPem(privateKey) };
 }
 
 /** Issues a certificate for someone else's key. */
-export function certify(authority: KeyPair, leaf: Leaf, subjectKey: KeyObject): string {
+export function certify(authority: KeyPair, leaf: Leaf, subjectKey: KeyObject): Promise<string> {
   const { dnsNames = [], ipAddresses = [], ...rest } = leaf;
   const own = new X509Certificate(authority.certificate);
   const privateKey = createPrivateKey(authority.key);

@@ -29,11 +29,11 @@ export class ClusterFiles {
   }
 
   /** Makes the cluster's authorities and the key of its service accounts, unless they are there. */
-  createShared(): void {
+  async createShared(): Promise<void> {
     const started = Math.floor(Date.now() / 1000);
     for (const [file, commonName] of Object.entries(AUTHORITIES))
       if (!existsSync(this.path(`tls/${file}.crt`)))
-        this.#writePair(file, makeAuthority(`${commonName}@${started}`));
+        this.#writePair(file, await makeAuthority(`${commonName}@${started}`));
     if (existsSync(this.path("tls/service.key"))) return;
     const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
     this.write("tls/service.key", privateKey.export({ type: "pkcs1", format: "pem" }));
@@ -56,12 +56,12 @@ export class ClusterFiles {
   }
 
   /** A certificate of this server, reissued if its names change or it expires soon. */
-  leaf(file: string, authority: AuthorityName, wanted: Leaf): KeyPair {
+  async leaf(file: string, authority: AuthorityName, wanted: Leaf): Promise<KeyPair> {
     if (existsSync(this.path(`tls/${file}.crt`))) {
       const pair = this.#readPair(file);
       if (isFit(pair.certificate, this.authority(authority).certificate, wanted)) return pair;
     }
-    const pair = issue(this.authority(authority), wanted);
+    const pair = await issue(this.authority(authority), wanted);
     this.#writePair(file, pair);
     return pair;
   }

@@ -8,21 +8,21 @@ import type { Passwords } from "./passwords.ts";
 
 const KUBECONFIG = "/etc/rancher/k3s/k3s.yaml";
 
-export function adminCertificate(files: ClusterFiles): KeyPair {
+export function adminCertificate(files: ClusterFiles): Promise<KeyPair> {
   const admin = { commonName: "system:admin", organizations: ["system:masters"], usage: "client" } as const;
   return files.leaf("client-admin", "client-ca", admin);
 }
 
 /** Writes the kubeconfig and join tokens that users and other machines need. */
-export function writeClientFiles(
+export async function writeClientFiles(
   options: Options,
   machine: Machine,
   files: ClusterFiles,
   { server, agent }: Passwords,
   url: string,
-): void {
+): Promise<void> {
   const serverCa = files.authority("server-ca").certificate;
-  const admin = adminCertificate(files);
+  const admin = await adminCertificate(files);
   const mode = Number.parseInt(options.text("write-kubeconfig-mode") ?? "600", 8);
   writePrivate(
     machine.path(options.text("write-kubeconfig") ?? KUBECONFIG),

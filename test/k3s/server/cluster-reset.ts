@@ -35,7 +35,7 @@ export async function resetCluster(context: ServerContext): Promise<void> {
     );
   if (snapshot !== undefined && !existsSync(snapshot))
     throw new FatalError(`etcd: snapshot path does not exist: ${snapshot}`);
-  files.createShared();
+  await files.createShared();
   const etcd = etcdOf(context);
   if (snapshot === undefined) await etcd.forgetOthers();
   else await etcd.restore(snapshot);

@@ -22,18 +22,18 @@ export interface ControlPlaneOptions {
  *
  * @returns a function that passes a connection on to it
  */
-export function startApiServer(
+export async function startApiServer(
   context: ServerContext,
   { settings, port, hasEtcd }: ControlPlaneOptions,
-): Acceptor {
+): Promise<Acceptor> {
   const { options, machine, files, node } = context;
-  files.leaf("client-kube-apiserver", "client-ca", {
+  await files.leaf("client-kube-apiserver", "client-ca", {
     commonName: "system:apiserver",
     organizations: ["system:masters"],
     usage: "client",
   });
   const flags = {
-    ...(hasEtcd ? etcdFlags(context) : { "etcd-servers": `unix://${KINE_SOCKET}` }),
+    ...(hasEtcd ? await etcdFlags(context) : { "etcd-servers": `unix://${KINE_SOCKET}` }),
     "bind-address": machine.ownAddress,
     "secure-port": port + 1,
     "advertise-address": node.addresses[0],
@@ -69,8 +69,8 @@ export function startApiServer(
   return (socket) => splice(socket, connect({ host: machine.loopback, port: port + 1, noDelay: true }));
 }
 
-function etcdFlags({ files, node }: ServerContext): Record<string, string> {
-  etcdClientCertificate(files);
+async function etcdFlags({ files, node }: ServerContext): Promise<Record<string, string>> {
+  await etcdClientCertificate(files);
   return {
     "etcd-servers": clientUrl(node.addresses[0]),
     "etcd-cafile": "tls/etcd/server-ca.crt",
@@ -80,14 +80,14 @@ function etcdFlags({ files, node }: ServerContext): Record<string, string> {
 }
 
 /** Starts the real controller manager and scheduler. The API server must be ready. */
-export function startControllers(
+export async function startControllers(
   context: ServerContext,
   { settings, port, hasEtcd }: ControlPlaneOptions,
-): void {
+): Promise<void> {
   const { options, machine, files } = context;
   const url = `https://${machine.loopback}:${port + 1}`;
   const serverCa = files.authority("server-ca").certificate;
-  files.write("cred/admin.kubeconfig", kubeconfig(url, serverCa, adminCertificate(files)));
+  files.write("cred/admin.kubeconfig", kubeconfig(url, serverCa, await adminCertificate(files)));
   // With SQLite there is no other server to compete with.
   const common = { kubeconfig: "cred/admin.kubeconfig", "secure-port": 0, "leader-elect": hasEtcd };
   const cwd = files.path("");

@@ -67,16 +67,16 @@ export async function runServer(options: Options, machine: Machine): Promise<num
     await writeBootstrapData(store, passwords.server, files.readShared());
 
   const url = `https://${machine.loopback}:${port}`;
-  const tls = servingTls(context, settings);
+  const tls = await servingTls(context, settings);
   const plane = { settings, port, hasEtcd: etcd !== undefined };
-  const kube = adminClient(files, url);
+  const kube = await adminClient(files, url);
   targets.api = await startApi(context, plane, datastore, tls);
-  writeClientFiles(options, machine, files, passwords, url);
+  await writeClientFiles(options, machine, files, passwords, url);
   // With a clock behind the certificates this never ends, as in K3s.
   await waitUntil("Waiting for API server to become available", () => kube.isReady());
   const supervisor = new Supervisor({ files, passwords, settings, kube, store, etcd, port });
   targets.supervisor = httpsAcceptor(tls, (request, body) => supervisor.handle(request, body));
-  if (machine.hasRealControlPlane) startControllers(context, plane);
+  if (machine.hasRealControlPlane) await startControllers(context, plane);
   if (etcd !== undefined) watchEtcdMembers(kube, etcd);
   deployManifests(kube, machine, `${dataDirectory(options, machine)}/server/manifests`);
   log.info("k3s is up and running");
@@ -110,7 +110,7 @@ async function loadKeys(
     : await joinCluster(options.text("server") as string, tokenOf(options, machine), settings, files);
   const passwords = passwordsOf(options, machine, files);
   await restoreKeys(context, passwords.server);
-  files.createShared();
+  await files.createShared();
   return { passwords, members };
 }
 
@@ -125,15 +125,18 @@ async function startApi(
   return httpsAcceptor(tls, (request, body) => api.handle(request, body));
 }
 
-function adminClient(files: ClusterFiles, url: string): KubeClient {
-  const { certificate, key } = adminCertificate(files);
+async function adminClient(files: ClusterFiles, url: string): Promise<KubeClient> {
+  const { certificate, key } = await adminCertificate(files);
   return new KubeClient(
     new HttpsClient({ ca: files.authority("server-ca").certificate, cert: certificate, key }),
     url,
   );
 }
 
-function servingTls({ options, machine, files, node }: ServerContext, settings: CriticalSettings): ServerTls {
+async function servingTls(
+  { options, machine, files, node }: ServerContext,
+  settings: CriticalSettings,
+): Promise<ServerTls> {
   const isAddress = (name: string): boolean => /^[\d.]+$|:/.test(name);
   const extra = options.list("tls-san");
   const service = [
@@ -153,7 +156,7 @@ function servingTls({ options, machine, files, node }: ServerContext, settings: 
     ...node.addresses,
     ...extra.filter(isAddress),
   ];
-  const serving = files.leaf("serving-kube-apiserver", "server-ca", {
+  const serving = await files.leaf("serving-kube-apiserver", "server-ca", {
     commonName: "kube-apiserver",
     dnsNames: [...service, "localhost", node.name, ...extra.filter((name) => !isAddress(name))],
     ipAddresses: [...new Set(addresses)],

@@ -1,4 +1,3 @@
-import { createPublicKey } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { parseRequest } from "../../../packages/core/trust/src/certificates/x509-builder.ts";
 import type { KubeClient } from "../client/kube-client.ts";
@@ -110,13 +109,9 @@ export class Supervisor {
   }
 
   /** @param request a certificate request, in DER */
-  #sign(request: Buffer, authorityName: AuthorityName, leaf: Leaf): string {
+  async #sign(request: Buffer, authorityName: AuthorityName, leaf: Leaf): Promise<string> {
     const authority = this.#components.files.authority(authorityName);
-    const key = createPublicKey({
-      key: Buffer.from(parseRequest(request).publicKey),
-      type: "spki",
-      format: "der",
-    });
-    return certify(authority, leaf, key) + authority.certificate;
+    const { key } = parseRequest(request);
+    return (await certify(authority, leaf, key)) + authority.certificate;
   }
 }

@@ -12,14 +12,14 @@ import { type Context, readSettings, writeSettings } from "./contexts.ts";
 import { CHECK_EVERY_MS } from "./last-check.ts";
 import { withMesh } from "./mesh-session.ts";
 
-const authority = outsideAuthority();
+const authority = await outsideAuthority();
 const newCertificate = (issuer = authority) => issuer.issue(["pi.local"], { ipAddresses: ["127.0.0.1"] });
 
 /** @param nodes the mesh's, to which it adds itself */
 async function startNode(nodes: object[]) {
   const seen: string[] = [];
   const answer = { status: 204 };
-  const server = createServer(newCertificate(), ({ url }, response) => {
+  const server = createServer(await newCertificate(), ({ url }, response) => {
     const isStatus = url === "/api/v2/session";
     seen.push(isStatus ? "status" : "change");
     if (isStatus) response.end(JSON.stringify({ ...memberStatus, nodes }));
@@ -80,7 +80,10 @@ it("a command that follows another makes one connection and one request", async 
 it.each<[string, (login: Login) => unknown]>([
   ["the last check is old", (login) => moveCheck(login, -CHECK_EVERY_MS - 1)],
   ["the clock was set back", (login) => moveCheck(login, CHECK_EVERY_MS)],
-  ["the node has a new certificate", ({ first }) => first.server.setSecureContext(newCertificate())],
+  [
+    "the node has a new certificate",
+    async ({ first }) => first.server.setSecureContext(await newCertificate()),
+  ],
   ["the login knows only one node", ({ edit }) => edit(() => ({ nodeNames: ["pi-0"] }))],
   ["the root is being replaced", ({ edit }) => edit(() => ({ rootCertificate: authority.root.repeat(2) }))],
 ])("a command asks for the status if %s", async (_when, change) => {
@@ -101,12 +104,15 @@ it("a command asks for the status if the node refused the last one's login", asy
 
 it.each<[string, (node: Login["first"]) => unknown]>([
   ["is down", ({ server }) => server.close()],
-  ["has joined another mesh", ({ server }) => server.setSecureContext(newCertificate(outsideAuthority()))],
+  [
+    "has joined another mesh",
+    async ({ server }) => server.setSecureContext(await newCertificate(await outsideAuthority())),
+  ],
   // It lets the second attempt fail at once, so that the test need not wait for that timeout too.
   ["hangs", ({ server }) => server.removeAllListeners("connection").once("connection", () => server.close())],
 ])("a change goes only to another node if the one that was just checked %s", async (_fault, breakNode) => {
   const { command, first, second } = await usedLogin();
-  breakNode(first);
+  await breakNode(first);
   await command();
   expect([first, second].map(({ seen }) => seen.includes("change"))).toEqual([false, true]);
 });

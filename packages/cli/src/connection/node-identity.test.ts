@@ -8,7 +8,7 @@ import { outsideAuthority } from "@pi-controller/trust/own-certificates-testing"
 import { expect, it, onTestFinished } from "vitest";
 import { transportOf } from "./transport.ts";
 
-const [mesh, otherMesh] = [outsideAuthority(), outsideAuthority()];
+const [mesh, otherMesh] = [await outsideAuthority(), await outsideAuthority()];
 
 const [ownKey = "", otherKey = ""] = [mesh, otherMesh].map(({ intermediate }) =>
   new X509Certificate(intermediate).publicKey.export({ type: "spki", format: "der" }).toString("base64"),
@@ -16,7 +16,9 @@ const [ownKey = "", otherKey = ""] = [mesh, otherMesh].map(({ intermediate }) =>
 
 /** By default, a server that was found by mDNS, and whose certificate does not cover its address. */
 async function startServer({ authority = mesh, coversAddress = false, isSaved = false } = {}) {
-  const certificate = authority.issue(["pi-a.local"], { ipAddresses: coversAddress ? ["127.0.0.1"] : [] });
+  const certificate = await authority.issue(["pi-a.local"], {
+    ipAddresses: coversAddress ? ["127.0.0.1"] : [],
+  });
   const seen = { connections: 0, requests: 0 };
   const server = createServer(certificate, (_request, response) => {
     seen.requests++;

@@ -8,7 +8,7 @@ import { outsideAuthority } from "@pi-controller/trust/own-certificates-testing"
 import { expect, it, onTestFinished } from "vitest";
 import { connectAhead, transportOf } from "./transport.ts";
 
-const authority = outsideAuthority();
+const authority = await outsideAuthority();
 const trust = { rootCertificate: authority.root };
 
 async function listen(server: Server, scheme = "http"): Promise<URL> {
@@ -93,7 +93,7 @@ it.each(["POST", "PUT", "PATCH", "DELETE"])("does not resend a %s", async (metho
 async function connectedAhead(maxVersion: "TLSv1.2" | "TLSv1.3" = "TLSv1.3") {
   let count = 0;
   const sockets: TLSSocket[] = [];
-  const certificate = authority.issue(["pi.local"], { ipAddresses: ["127.0.0.1"] });
+  const certificate = await authority.issue(["pi.local"], { ipAddresses: ["127.0.0.1"] });
   const server = createTlsServer({ ...certificate, maxVersion }, (request, response) =>
     request.resume().once("end", () => response.end(String(++count))),
   ).on("secureConnection", (socket) => sockets.push(socket));

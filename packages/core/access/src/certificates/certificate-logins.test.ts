@@ -48,7 +48,7 @@ async function start() {
   const admin = acting(
     (await here.sessions.login({ userName: "ada", password: PASSWORD }, origin())).principal,
   );
-  const request = buildRequest("robot", newKeyPair());
+  const request = await buildRequest("robot", newKeyPair());
   const { certificate, fingerprint } = await useCases.issueClientCertificate(
     { userId: key.user.id, name: "robot", request, expiresInDays: 1, password: PASSWORD },
     admin,

@@ -99,7 +99,7 @@ describe("the certificate list", () => {
     const request = {
       kind: "certificate-request",
       node: hostile.node,
-      request: buildRequest("hostile", newKeyPair()),
+      request: await buildRequest("hostile", newKeyPair()),
       dnsNames: Array.from({ length: 16 }, (_, index) => `${index}.${label}.${label}.${label}.hostile.local`),
       ipAddresses: Array.from({ length: 32 }, (_, index) => `fd00::${index + 1}`),
     } as const;
@@ -118,10 +118,10 @@ describe("the certificate list", () => {
 });
 
 describe("client certificates", () => {
-  const body = (mesh: CertificateMesh) => ({
+  const body = async (mesh: CertificateMesh) => ({
     userId: mesh.authorityKey.user.user.id,
     name: "robot",
-    request: buildRequest("anybody", newKeyPair()),
+    request: await buildRequest("anybody", newKeyPair()),
     expiresInDays: 90,
     password: PASSWORD,
   });
@@ -130,7 +130,7 @@ describe("client certificates", () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const acting = actingAs(mesh);
-    const issued = await useCases.issueClientCertificate(body(mesh), acting);
+    const issued = await useCases.issueClientCertificate(await body(mesh), acting);
     const [own = "", root] = issued.certificate.split(/(?<=-----END CERTIFICATE-----\n)/);
     expect(root).toBe(mesh.rootPem);
     expect(readCertificate(own)).toMatchObject({
@@ -153,7 +153,7 @@ describe("client certificates", () => {
     const waiting = mesh.certificatesOf(gate, new TestNames("gate", []));
     await waiting.start();
     await waiting.settled();
-    await useCases.issueClientCertificate(body(mesh), actingAs(mesh));
+    await useCases.issueClientCertificate(await body(mesh), actingAs(mesh));
     await waiting.settled();
     expect(waiting.served().authority?.commonName).toBe("gate authority");
     await waiting.stop();
@@ -163,8 +163,11 @@ describe("client certificates", () => {
     const mesh = await certificateMesh();
     const { useCases } = await start(mesh);
     const acting = actingAs(mesh);
-    const issue = (change: object) => useCases.issueClientCertificate({ ...body(mesh), ...change }, acting);
-    await expect(issue({ password: "wrong wrong wrong" })).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+    const issue = async (change: object) =>
+      useCases.issueClientCertificate({ ...(await body(mesh)), ...change }, acting);
+    await expect(issue({ password: "wrong wrong wrong" })).rejects.toMatchObject({
+      code: "UNAUTHENTICATED",
+    });
     await expect(issue({ userId: "user-0000000000000000" })).rejects.toMatchObject({
       details: { fields: [{ field: "userId" }] },
     });
@@ -182,7 +185,7 @@ describe("client certificates", () => {
     const { useCases } = await start(mesh);
     const root = readCertificate(mesh.rootPem);
     mesh.clock.jumpTo(root.notAfterMs - 30 * DAY_MS);
-    const issued = await useCases.issueClientCertificate(body(mesh), actingAs(mesh));
+    const issued = await useCases.issueClientCertificate(await body(mesh), actingAs(mesh));
     expect(Date.parse(issued.expiresAt)).toBe(root.notAfterMs);
   });
 });

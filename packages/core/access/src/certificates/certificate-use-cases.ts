@@ -186,7 +186,7 @@ export class CertificateUseCases {
       const nowMs = trust.now();
       const subject = { commonName: user.name, key, days: request.expiresInDays };
       const { pem, fingerprint, notAfterMs, parsed } = readCertificate(
-        buildCertificate(clientTemplate(subject, root, nowMs), root),
+        await buildCertificate(clientTemplate(subject, root, nowMs), root),
       );
       const at = new Date(nowMs).toISOString();
       const statement: ClientCertificate = {

@@ -22,12 +22,12 @@ async function setUp(host = "wiki.local") {
 }
 
 /** The chain of a certificate that the app's CA has signed, with some fields changed. */
-function signedBy(authority: CertifiedKey, changes: Partial<CertificateTemplate>): string {
+async function signedBy(authority: CertifiedKey, changes: Partial<CertificateTemplate>): Promise<string> {
   const privateKey = createPrivateKey(authority.key);
   const { commonName } = readCertificate(authority.certificate);
   const template = appLeafTemplate({ host: "wiki.local", key: newKeyPair().publicKey }, START_MS);
   const issuer = { commonName, privateKey, publicKey: createPublicKey(privateKey) };
-  return buildCertificate({ ...template, ...changes }, issuer) + authority.certificate;
+  return (await buildCertificate({ ...template, ...changes }, issuer)) + authority.certificate;
 }
 
 describe("an app's CA", () => {
@@ -43,19 +43,19 @@ describe("an app's CA", () => {
 
   it.each(["example.com", "first.local", "mywiki.local", "localhost"])("cannot certify %s", async (name) => {
     const { authority, mesh } = await setUp();
-    const chain = signedBy(authority, { names: { dnsNames: [name], ipAddresses: [] } });
+    const chain = await signedBy(authority, { names: { dnsNames: [name], ipAddresses: [] } });
     expect(opensslVerify(chain, mesh.rootPem, START_MS)).toContain("permitted subtree violation");
   });
 
   it.each(["192.168.1.7", "127.0.0.1", "fd00::7"])("cannot certify the address %s", async (address) => {
     const { authority, mesh } = await setUp();
-    const chain = signedBy(authority, { names: { dnsNames: ["wiki.local"], ipAddresses: [address] } });
+    const chain = await signedBy(authority, { names: { dnsNames: ["wiki.local"], ipAddresses: [address] } });
     expect(opensslVerify(chain, mesh.rootPem, START_MS)).toContain("excluded subtree violation");
   });
 
   it("cannot issue client certificates", async () => {
     const { authority, mesh } = await setUp();
-    const chain = signedBy(authority, { usage: "client" });
+    const chain = await signedBy(authority, { usage: "client" });
     expect(opensslVerify(chain, mesh.rootPem, START_MS, ["-purpose", "sslclient"])).toContain("purpose");
   });
 

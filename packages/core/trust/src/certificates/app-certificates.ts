@@ -68,7 +68,7 @@ export async function createAppAuthority(
   const certificates = rootIssuers(members.trust.view, authority, members.trust.now()).map((root) =>
     buildCertificate(appAuthorityTemplate({ host, key: publicKey }, root), root),
   );
-  return { certificate: certificates.join(""), key: pemOf(privateKey) };
+  return { certificate: (await Promise.all(certificates)).join(""), key: pemOf(privateKey) };
 }
 
 /**
@@ -113,7 +113,7 @@ export async function issueAppCertificate(
   const template = appLeafTemplate({ host, key: publicKey }, nowMs);
   const issuerKey = authority === null ? privateKey : createPrivateKey(authority.key);
   const { commonName } = authority === null ? template : readCertificate(authority.certificate);
-  const leaf = buildCertificate(template, {
+  const leaf = await buildCertificate(template, {
     commonName,
     privateKey: issuerKey,
     publicKey: createPublicKey(issuerKey),

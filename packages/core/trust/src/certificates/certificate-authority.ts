@@ -43,7 +43,7 @@ export async function createRoot(
   const template = rootTemplate(meshName, publicKey, nowMs);
   const issuer = { commonName: rootCommonName(meshName), privateKey, publicKey };
   return {
-    certificatePem: buildCertificate(template, issuer),
+    certificatePem: await buildCertificate(template, issuer),
     privateKeyPkcs8: new Uint8Array(privateKey.export({ type: "pkcs8", format: "der" })),
   };
 }
@@ -347,7 +347,7 @@ async function certifyRequest(
   const { nodeExclusions } = await import("./exclusions.ts");
   const excluded = nodeExclusions(granted, others.length);
   const subject = { name: claim.name ?? request.node, key, names: granted, excluded };
-  return roots.map((root) => buildCertificate(nodeAuthorityTemplate(subject, root), root));
+  return Promise.all(roots.map((root) => buildCertificate(nodeAuthorityTemplate(subject, root), root)));
 }
 
 async function keyOf(

@@ -81,7 +81,7 @@ describe("a node's certificate chain", () => {
   ])("is refused for %s, by OpenSSL and by Node", async (_, names) => {
     const mesh = await certificateMesh(NOW_MS);
     const certified = await startCertified(mesh, "door", ["192.168.1.20"]);
-    const forged = forge(certified, names);
+    const forged = await forge(certified, names);
     expect(opensslVerify(forged.cert, mesh.rootPem, NOW_MS)).toMatch(/permitted subtree violation/);
     expect(await nodeVerify(forged, mesh.rootPem, "door.local")).toBe("permitted subtree violation");
   });
@@ -90,10 +90,10 @@ describe("a node's certificate chain", () => {
     const mesh = await certificateMesh(NOW_MS);
     const certified = await startCertified(mesh, "door", []);
     for (const address of ["10.0.0.1", "fd00::1"]) {
-      const forged = forge(certified, { dnsNames: ["door.local"], ipAddresses: [address] });
+      const forged = await forge(certified, { dnsNames: ["door.local"], ipAddresses: [address] });
       expect(opensslVerify(forged.cert, mesh.rootPem, NOW_MS)).toMatch(/permitted subtree violation/);
     }
-    const own = forge(certified, { dnsNames: ["door.local", "sub.door.local"], ipAddresses: [] });
+    const own = await forge(certified, { dnsNames: ["door.local", "sub.door.local"], ipAddresses: [] });
     expect(opensslVerify(own.cert, mesh.rootPem, NOW_MS)).toBe("OK");
   });
 
@@ -102,7 +102,7 @@ describe("a node's certificate chain", () => {
     const { authority, issuer } = issuerOf(await startCertified(mesh, "door", []));
     const below = newKeyPair();
     const names = { dnsNames: ["door"], ipAddresses: [] };
-    const second = buildCertificate(
+    const second = await buildCertificate(
       {
         ...leafTemplate({ name: "second", key: below.publicKey, names }, NOW_MS),
         authority: { pathLength: 0 },
@@ -110,7 +110,7 @@ describe("a node's certificate chain", () => {
       issuer,
     );
     const leaf = newKeyPair();
-    const cert = buildCertificate(leafTemplate({ name: "door", key: leaf.publicKey, names }, NOW_MS), {
+    const cert = await buildCertificate(leafTemplate({ name: "door", key: leaf.publicKey, names }, NOW_MS), {
       commonName: "second",
       ...below,
     });
@@ -126,7 +126,7 @@ describe("a new mesh's root", () => {
     const { privateKey, publicKey } = newKeyPair();
     const all = { dnsNames: [], ipAddresses: [], ...names };
     const template = leafTemplate({ name: "site", key: publicKey, names: all }, NOW_MS);
-    const cert = buildCertificate(template, rootIssuer(trust.view, authorityKey));
+    const cert = await buildCertificate(template, rootIssuer(trust.view, authorityKey));
     return { cert, key: pemOf(privateKey), rootPem };
   }
 
@@ -155,14 +155,14 @@ describe("a new mesh's root", () => {
 });
 
 /** Forges a leaf with the stolen key of a node's CA. */
-function forge(
+async function forge(
   certified: Certified,
   names: CertificateNames,
-): { readonly key: string; readonly cert: string } {
+): Promise<{ readonly key: string; readonly cert: string }> {
   const { authority, issuer } = issuerOf(certified);
   const leaf = newKeyPair();
   const template = leafTemplate({ name: "door", key: leaf.publicKey, names }, NOW_MS);
-  return { key: pemOf(leaf.privateKey), cert: buildCertificate(template, issuer) + authority.pem };
+  return { key: pemOf(leaf.privateKey), cert: (await buildCertificate(template, issuer)) + authority.pem };
 }
 
 function issuerOf({ certificates, directory }: Certified) {

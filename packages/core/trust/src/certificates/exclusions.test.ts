@@ -31,21 +31,21 @@ function templateFor(names: CertificateNames, name = "door") {
   );
 }
 
-describe("a node's exclusions alone, as on Apple's systems,", () => {
+describe("a node's exclusions alone, as on Apple's systems,", async () => {
   const template = templateFor(door);
   const constraints = { ...template.authority, pathLength: 0, permitted: rootConstraints };
-  const authority = buildCertificate({ ...template, authority: constraints }, issuer);
-  function verify(names: CertificateNames): string {
+  const authority = await buildCertificate({ ...template, authority: constraints }, issuer);
+  async function verify(names: CertificateNames): Promise<string> {
     const leaf = leafTemplate({ name: "door", key: newKeyPair().publicKey, names }, START_MS);
     return opensslVerify(
-      buildCertificate(leaf, { ...template, ...keys }) + authority,
+      (await buildCertificate(leaf, { ...template, ...keys })) + authority,
       root.certificatePem,
       START_MS,
     );
   }
 
-  it("allow its own names and addresses", () => {
-    expect(verify(door)).toBe("OK");
+  it("allow its own names and addresses", async () => {
+    expect(await verify(door)).toBe("OK");
   });
 
   it.each([
@@ -58,14 +58,14 @@ describe("a node's exclusions alone, as on Apple's systems,", () => {
     "fe80::1",
     "nas.lan",
     "nas.home",
-  ])("rule out %s", (name) => {
+  ])("rule out %s", async (name) => {
     const names = { ...NONE, [isIP(name) === 0 ? "dnsNames" : "ipAddresses"]: [name] };
-    expect(verify(names)).toContain("excluded subtree violation");
+    expect(await verify(names)).toContain("excluded subtree violation");
   });
 });
 
 describe("exclusions that have to be cut short", () => {
-  it("fit a statement with the most names that a node can request", () => {
+  it("fit a statement with the most names that a node can request", async () => {
     const names = {
       dnsNames: Array.from({ length: 16 }, (_, index) => `${"a".repeat(60)}${index}.localdomain`),
       ipAddresses: Array.from({ length: 32 }, (_, index) => `10.${index * 7}.0.1`),
@@ -73,7 +73,7 @@ describe("exclusions that have to be cut short", () => {
     const longest = "a".repeat(64);
     for (const each of [names, { dnsNames: [], ipAddresses: ["fd00::1", "fd80::1"] }]) {
       expect(
-        buildCertificate(templateFor(each, longest), { ...issuer, commonName: longest }).length,
+        (await buildCertificate(templateFor(each, longest), { ...issuer, commonName: longest })).length,
       ).toBeLessThanOrEqual(8_192);
     }
   });
@@ -110,7 +110,7 @@ describe("a CA without exclusions", () => {
       { name: "door", key: parsed.publicKey, names, excluded: NONE },
       meshRoot,
     );
-    const certificate = buildCertificate(released, meshRoot);
+    const certificate = await buildCertificate(released, meshRoot);
     await trust.publish([
       trust.sign({ kind: "certificate", node, requestVersion: 1, certificate }, [authorityKey]),
     ]);
@@ -123,7 +123,7 @@ describe("a CA without exclusions", () => {
     const { authorityKey, trust } = await certificateMesh();
     const template = appAuthorityTemplate({ host: "wiki.local", key: keys.publicKey }, issuer);
     const authority = { ...template.authority, pathLength: 0, excluded: NONE };
-    const released = buildCertificate({ ...template, authority }, rootIssuer(trust.view, authorityKey));
+    const released = await buildCertificate({ ...template, authority }, rootIssuer(trust.view, authorityKey));
     const { certificate } = await createAppAuthority(
       { trust, nodeName: () => undefined },
       authorityKey,

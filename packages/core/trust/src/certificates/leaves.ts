@@ -38,8 +38,8 @@ export async function makeLeaf(
         privateKey: authorityKey,
         publicKey: createPublicKey(authorityKey),
       };
-  const leaf = readCertificate(buildCertificate(template, issuer));
-  const namesOnly = bySelf ? undefined : buildCertificate(withoutAddresses(template), issuer);
+  const leaf = readCertificate(await buildCertificate(template, issuer));
+  const namesOnly = bySelf ? undefined : await buildCertificate(withoutAddresses(template), issuer);
   return { key: pemOf(privateKey), leaf, authority: bySelf ? undefined : authority, namesOnly };
 }
 

@@ -144,7 +144,7 @@ describe("NodeCertificates of a member", () => {
       kind: "certificate",
       node: node.node,
       requestVersion: 1,
-      certificate: buildCertificate(
+      certificate: await buildCertificate(
         nodeAuthorityTemplate({ name: "door", key, names, excluded: nodeExclusions(names, 1) }, root),
         root,
       ),

@@ -257,7 +257,7 @@ export class NodeCertificates implements Service {
       version,
       issuedAt: new Date(this.#components.now()).toISOString(),
       node,
-      request: buildRequest(this.#components.names.nodeName(), {
+      request: await buildRequest(this.#components.names.nodeName(), {
         privateKey,
         publicKey: createPublicKey(privateKey),
       }),

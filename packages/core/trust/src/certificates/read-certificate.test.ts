@@ -29,7 +29,7 @@ function opensslRequest(newKey: readonly string[], options: readonly string[] = 
 describe("readRequest", () => {
   it("reads the key from OpenSSL's requests and from our own", async () => {
     const own = newKeyPair();
-    expect((await readRequest(buildRequest("door", own))).equals(own.publicKey)).toBe(true);
+    expect((await readRequest(await buildRequest("door", own))).equals(own.publicKey)).toBe(true);
     const ec = opensslRequest(["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]);
     expect((await readRequest(ec)).asymmetricKeyType).toBe("ec");
     expect((await readRequest(opensslRequest(["-newkey", "rsa:2048"]))).asymmetricKeyType).toBe("rsa");
@@ -53,7 +53,7 @@ describe("readRequest", () => {
 
   it("refuses a request for a key that the sender does not have", async () => {
     const [mine, other] = [newKeyPair(), newKeyPair()];
-    const forged = buildRequest("door", { privateKey: mine.privateKey, publicKey: other.publicKey });
+    const forged = await buildRequest("door", { privateKey: mine.privateKey, publicKey: other.publicKey });
     await expect(readRequest(forged)).rejects.toThrow(/signed with its own key/);
   });
 
@@ -61,7 +61,7 @@ describe("readRequest", () => {
     const seed = 7;
     const random = seededRandom(seed);
     const keys = newKeyPair();
-    const request = buildRequest("door", keys);
+    const request = await buildRequest("door", keys);
     const texts = [
       "",
       "x".repeat(8_192),

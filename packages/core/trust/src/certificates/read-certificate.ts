@@ -1,9 +1,9 @@
-import { createPublicKey, type KeyObject, verify, X509Certificate } from "node:crypto";
+import { type KeyObject, X509Certificate } from "node:crypto";
 import { normalIp } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { CertificateNames } from "./certificate-names.ts";
 import { permittedAddresses } from "./permitted-addresses.ts";
-import type { RequestParts } from "./x509-builder.ts";
+import type { ParsedRequest } from "./x509-builder.ts";
 
 /** The fields of a certificate. They are read by OpenSSL, so no X.509 library has to be loaded. */
 export interface CertificateFacts {
@@ -70,17 +70,6 @@ const PEM =
   /^-----BEGIN (?:NEW )?CERTIFICATE REQUEST-----\s+([A-Za-z0-9+/=\s]+)-----END (?:NEW )?CERTIFICATE REQUEST-----\s*$/;
 const MIN_RSA_BITS = 2_048;
 
-/** Accepted signature algorithms and their hashes; Ed25519 has its hash built in. RFC 5758, 8410, 8017. */
-const hashes: ReadonlyMap<string, "sha256" | "sha384" | "sha512" | null> = new Map([
-  ["1.2.840.10045.4.3.2", "sha256"],
-  ["1.2.840.10045.4.3.3", "sha384"],
-  ["1.2.840.10045.4.3.4", "sha512"],
-  ["1.2.840.113549.1.1.11", "sha256"],
-  ["1.2.840.113549.1.1.12", "sha384"],
-  ["1.2.840.113549.1.1.13", "sha512"],
-  ["1.3.101.112", null],
-]);
-
 /**
  * Reads a certificate request (PKCS #10, RFC 2986). Only the public key is used, and the signature proves that the
  * sender owns it. The key must be P-256, Ed25519, or RSA with at least 2,048 bits.
@@ -92,29 +81,22 @@ export async function readRequest(pem: string): Promise<KeyObject> {
   const [, base64] = PEM.exec(pem.trim()) ?? [];
   if (base64 === undefined) throw invalid("must be a certificate request (PKCS #10) in PEM format");
   const { parseRequest } = await import("./x509-builder.ts");
-  let parts: RequestParts;
-  let key: KeyObject;
+  let request: ParsedRequest;
   try {
-    parts = parseRequest(Buffer.from(base64, "base64"));
-    key = createPublicKey({ key: Buffer.from(parts.publicKey), format: "der", type: "spki" });
+    request = parseRequest(Buffer.from(base64, "base64"));
   } catch (error) {
     throw invalid("must be a certificate request (PKCS #10) in PEM format", error);
   }
-  if (!isStrong(key)) throw invalid("must have a P-256 or Ed25519 key, or an RSA key of at least 2048 bits");
-  if (!isSignedBy(key, parts)) throw invalid("must be signed with its own key and SHA-2");
-  return key;
+  if (!isStrong(request.key))
+    throw invalid("must have a P-256 or Ed25519 key, or an RSA key of at least 2048 bits");
+  if (!(await request.isSigned())) throw invalid("must be signed with its own key and SHA-2");
+  return request.key;
 }
 
 function isStrong({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): boolean {
   const { namedCurve, modulusLength = 0 } = asymmetricKeyDetails ?? {};
   if (type === "ed25519") return true;
   return type === "rsa" ? modulusLength >= MIN_RSA_BITS : type === "ec" && namedCurve === "prime256v1";
-}
-
-function isSignedBy(key: KeyObject, { signatureAlgorithm, signed, signature }: RequestParts): boolean {
-  const hash = hashes.get(signatureAlgorithm);
-  if (hash === undefined || (hash === null) !== (key.asymmetricKeyType === "ed25519")) return false;
-  return verify(hash, signed, key, signature);
 }
 
 function invalid(message: string, cause?: unknown): MeshError {

@@ -100,7 +100,7 @@ describe("a root with constraints", () => {
     const root = rootIssuer(trust.view, mesh.authorityKey);
     const key = readCertificate(trust.view.certificates.get(node)?.certificate ?? "").parsed.publicKey;
     const names = { dnsNames: ["door-1", "door-1.local", "pi-controller.local"], ipAddresses: [] };
-    const certificate = buildCertificate(
+    const certificate = await buildCertificate(
       nodeAuthorityTemplate({ name: "door-1", key, names, excluded: nodeExclusions(names, 1) }, root),
       root,
     );
@@ -192,7 +192,7 @@ describe("replacing the root", () => {
     const old = rootIssuer(trust.view, mesh.authorityKey);
     await replace();
     const names = { dnsNames: ["bank.example"], ipAddresses: [] };
-    const leaf = buildCertificate(
+    const leaf = await buildCertificate(
       leafTemplate({ name: "bank", key: newKeyPair().publicKey, names }, START_MS),
       old,
     );
@@ -254,6 +254,15 @@ describe("replacing the root", () => {
     const { replace } = await setUp();
     await replace();
     await expect(replace()).rejects.toThrow("already being replaced");
+  });
+
+  it("starts only once for two requests at the same time", async () => {
+    const { mesh } = await setUp();
+    const start = () => startRootReplacement({ trust: mesh.trust }, mesh.authorityKey);
+    const results = await Promise.allSettled([start(), start()]);
+    expect(results.filter(({ status }) => status === "rejected")).toMatchObject([
+      { reason: { message: expect.stringContaining("already being replaced") as string } },
+    ]);
   });
 
   it("refuses to finish before it has started", async () => {

@@ -3,6 +3,7 @@ import { createPublicKey, sign } from "node:crypto";
 import { MeshError, type RootStatus, rootEndorsementText } from "@pi-controller/schema";
 import type { AuthorityKey } from "../keys.ts";
 import type { StatementOf } from "../statements/statements.ts";
+import type { TrustView } from "../statements/view.ts";
 import {
   type AuthorityComponents,
   claimsOf,
@@ -29,15 +30,13 @@ const EXPIRY_ADVICE_MS = 365 * 24 * 3_600_000;
  *
  * @throws MeshError FAILED_PRECONDITION if a replacement is in progress
  */
-export async function startRootReplacement({ trust }: Components, authority: AuthorityKey): Promise<void> {
+export async function startRootReplacement(
+  { trust }: Pick<Components, "trust">,
+  authority: AuthorityKey,
+): Promise<void> {
   const { view } = trust;
   const nowMs = trust.now();
-  if (isOverlapping(view, nowMs)) {
-    throw new MeshError(
-      "FAILED_PRECONDITION",
-      "The root certificate is already being replaced. Finish that first",
-    );
-  }
+  refuseSecondReplacement(view, nowMs);
   const old = rootIssuer(view, authority);
   const generation = rootGeneration(view) + 1;
   const privateKey = derivedRootKey(authority, generation);
@@ -46,8 +45,8 @@ export async function startRootReplacement({ trust }: Components, authority: Aut
   const number = Number(/ (\d+)$/.exec(old.commonName)?.[1] ?? 1) + 1;
   const template = laterRootTemplate({ meshName: view.meshName, generation: number, key: publicKey }, nowMs);
   const issuer = { commonName: template.commonName, privateKey, publicKey };
-  const certificate = buildCertificate(template, issuer);
-  const crossCertificate = buildCertificate(crossTemplate(old, nowMs), issuer);
+  const certificate = await buildCertificate(template, issuer);
+  const crossCertificate = await buildCertificate(crossTemplate(old, nowMs), issuer);
   const endorsement = sign("sha256", Buffer.from(rootEndorsementText(certificate)), old.privateKey);
   const statement = {
     kind: "root",
@@ -60,7 +59,17 @@ export async function startRootReplacement({ trust }: Components, authority: Aut
     endsAt: new Date(readCertificate(crossCertificate).notAfterMs).toISOString(),
     isFinished: false,
   } as const;
+  // Another request may have been faster.
+  refuseSecondReplacement(trust.view, nowMs);
   await trust.publish([trust.sign(statement, [authority])]);
+}
+
+function refuseSecondReplacement(view: TrustView, nowMs: number): void {
+  if (isOverlapping(view, nowMs))
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      "The root certificate is already being replaced. Finish that first",
+    );
 }
 
 /**

@@ -280,7 +280,7 @@ describe("a join token's authority", () => {
     const { commonName } = readCertificate(authority.certificate);
     const isHostName = /[a-z]$/.test(name);
     const names = { dnsNames: isHostName ? [name] : [], ipAddresses: isHostName ? [] : [name] };
-    const leaf = buildCertificate(
+    const leaf = await buildCertificate(
       leafTemplate({ name: "other", key: newKeyPair().publicKey, names }, START_MS),
       {
         commonName,

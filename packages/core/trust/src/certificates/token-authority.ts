@@ -52,7 +52,7 @@ export async function createTokenAuthority(
     trust.now(),
   );
   const created = {
-    certificate: buildCertificate(template, root),
+    certificate: await buildCertificate(template, root),
     sealedKey: seal(sealingKey(token), privateKey.export({ type: "pkcs8", format: "der" }), token.id),
     excluded: [...excluded.dnsNames, ...excluded.ipAddresses],
     sharedAddresses: shared,
@@ -94,8 +94,8 @@ export async function provisionalLeaf(
     privateKey: issuerKey,
     publicKey: createPublicKey(issuerKey),
   };
-  const leaf = readCertificate(buildCertificate(template, issuer));
-  const namesOnly = buildCertificate(withoutAddresses(template), issuer);
+  const leaf = readCertificate(await buildCertificate(template, issuer));
+  const namesOnly = await buildCertificate(withoutAddresses(template), issuer);
   return { key: pemOf(privateKey), leaf, authority, namesOnly };
 }
 

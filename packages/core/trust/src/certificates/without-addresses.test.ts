@@ -58,8 +58,10 @@ async function listAddressesInAuthority(
     names,
     excluded: nodeExclusions(normalNames(names), 1),
   };
-  const [certificate = "", nextCertificate] = rootIssuers(mesh.trust.view, mesh.authorityKey, START_MS).map(
-    (root) => buildCertificate({ ...nodeAuthorityTemplate(subject, root), names }, root),
+  const [certificate = "", nextCertificate] = await Promise.all(
+    rootIssuers(mesh.trust.view, mesh.authorityKey, START_MS).map((root) =>
+      buildCertificate({ ...nodeAuthorityTemplate(subject, root), names }, root),
+    ),
   );
   const issued = { certificate, ...(nextCertificate !== undefined && { nextCertificate }) };
   const statement = { kind: "certificate", node: node.node, requestVersion: 1, ...issued } as const;

@@ -1,60 +1,27 @@
-import { createHash, type KeyObject, randomBytes, sign } from "node:crypto";
-import { Attributes, CertificationRequest, CertificationRequestInfo } from "@peculiar/asn1-csr";
-import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
+// This file loads the X.509 library, so import it lazily, only when it is needed.
+// @peculiar/x509 needs this polyfill before it loads.
+import "reflect-metadata";
+import { createPublicKey, type KeyObject, randomBytes } from "node:crypto";
+import { AsnConvert } from "@peculiar/asn1-schema";
 import {
-  AlgorithmIdentifier,
-  AttributeTypeAndValue,
-  AttributeValue,
-  AuthorityKeyIdentifier,
-  BasicConstraints,
-  Certificate,
-  ExtendedKeyUsage,
-  Extension,
-  Extensions,
   GeneralName,
   GeneralSubtree,
   GeneralSubtrees,
-  id_ce_authorityKeyIdentifier,
-  id_ce_basicConstraints,
-  id_ce_extKeyUsage,
-  id_ce_keyUsage,
   id_ce_nameConstraints,
-  id_ce_subjectAltName,
-  id_ce_subjectKeyIdentifier,
-  id_kp_clientAuth,
-  id_kp_serverAuth,
-  KeyIdentifier,
-  KeyUsage,
-  KeyUsageFlags,
-  Name,
   NameConstraints,
-  RelativeDistinguishedName,
-  SubjectAlternativeName,
-  SubjectKeyIdentifier,
-  SubjectPublicKeyInfo,
-  TBSCertificate,
-  Validity,
-  Version,
 } from "@peculiar/asn1-x509";
+import * as x509 from "@peculiar/x509";
 import { type CertificateNames, isEmpty } from "./certificate-names.ts";
 
-// This file loads the ASN.1 structures, so import it lazily, only when it is needed.
-
-/** RFC 5758 section 3.2. */
-const ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
-const COMMON_NAME = "2.5.4.3";
-const ORGANIZATION = "2.5.4.10";
+const ECDSA = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 /** ub-common-name of RFC 5280, appendix A.1. */
 const MAX_COMMON_NAME = 64;
 const SERIAL_BYTES = 16;
 /** Reserved by RFC 6761. A kind of name without a constraint is permitted, so unwanted kinds are confined to this domain. */
 const NOWHERE = "invalid";
 
-const purposes = {
-  server: [id_kp_serverAuth],
-  client: [id_kp_clientAuth],
-  mesh: [id_kp_serverAuth, id_kp_clientAuth],
-};
+const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
+const purposes = { server: [serverAuth], client: [clientAuth], mesh: [serverAuth, clientAuth] };
 
 export interface CertificateTemplate {
   readonly commonName: string;
@@ -86,107 +53,86 @@ export interface Issuer {
  *
  * @returns PEM
  */
-export function buildCertificate(template: CertificateTemplate, issuer: Issuer): string {
-  const algorithm = new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
-  const tbsCertificate = new TBSCertificate({
-    version: Version.v3,
-    serialNumber: toBuffer(serialNumber()),
-    signature: algorithm,
+export async function buildCertificate(template: CertificateTemplate, issuer: Issuer): Promise<string> {
+  const certificate = await x509.X509CertificateGenerator.create({
+    serialNumber: serialNumber(),
     issuer: nameOf(issuer.commonName),
     subject: nameOf(template.commonName, template.organizations),
-    validity: new Validity({
-      notBefore: new Date(template.notBeforeMs),
-      notAfter: new Date(template.notAfterMs),
-    }),
-    subjectPublicKeyInfo: publicKeyInfo(template.subjectKey),
-    extensions: new Extensions(extensionsOf(template, issuer)),
+    notBefore: new Date(template.notBeforeMs),
+    notAfter: new Date(template.notAfterMs),
+    publicKey: publicKeyOf(template.subjectKey),
+    extensions: await extensionsOf(template, issuer),
+    signingKey: issuer.privateKey.toCryptoKey(ECDSA, false, ["sign"]),
+    signingAlgorithm: ECDSA,
   });
-  const signed = Buffer.from(AsnConvert.serialize(tbsCertificate));
-  const certificate = new Certificate({
-    tbsCertificate,
-    signatureAlgorithm: algorithm,
-    signatureValue: signature(signed, issuer.privateKey),
-  });
-  return toPem("CERTIFICATE", AsnConvert.serialize(certificate));
+  return `${certificate.toString("pem")}\n`;
 }
 
 /** Builds a P-256 certificate request (PKCS #10, RFC 2986), which proves possession of the key. @returns PEM */
-export function buildRequest(commonName: string, keys: Omit<Issuer, "commonName">): string {
-  const certificationRequestInfo = new CertificationRequestInfo({
-    version: 0,
-    subject: nameOf(commonName),
-    subjectPKInfo: publicKeyInfo(keys.publicKey),
-    attributes: new Attributes(),
+export async function buildRequest(commonName: string, keys: Omit<Issuer, "commonName">): Promise<string> {
+  const request = await x509.Pkcs10CertificateRequestGenerator.create({
+    name: nameOf(commonName),
+    keys: {
+      publicKey: keys.publicKey.toCryptoKey(ECDSA, true, ["verify"]),
+      privateKey: keys.privateKey.toCryptoKey(ECDSA, false, ["sign"]),
+    },
+    signingAlgorithm: ECDSA,
   });
-  const signed = Buffer.from(AsnConvert.serialize(certificationRequestInfo));
-  const request = new CertificationRequest({
-    certificationRequestInfo,
-    signatureAlgorithm: new AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 }),
-    signature: signature(signed, keys.privateKey),
-  });
-  return toPem("CERTIFICATE REQUEST", AsnConvert.serialize(request));
+  return `${request.toString("pem")}\n`;
 }
 
-/** The parts of a certificate request, with the signed part byte for byte. */
-export interface RequestParts {
-  readonly signed: Uint8Array;
-  readonly signature: Uint8Array;
-  /** Object identifier. */
-  readonly signatureAlgorithm: string;
-  /** SubjectPublicKeyInfo, DER. */
-  readonly publicKey: Uint8Array;
+export interface ParsedRequest {
+  readonly key: KeyObject;
+  /** Whether that key has signed the request, with SHA-2 or Ed25519. */
+  isSigned(): Promise<boolean>;
 }
 
 /** Parses a certificate request without verifying it. @throws Error if it is malformed */
-export function parseRequest(der: Uint8Array): RequestParts {
-  const request = AsnConvert.parse(der, CertificationRequest);
-  const info = request.certificationRequestInfo;
+export function parseRequest(der: Uint8Array): ParsedRequest {
+  const request = new x509.Pkcs10CertificateRequest(new Uint8Array(der));
+  // The library's type has no name without the DOM's types, and wrongly promises a hash.
+  const { name, hash }: { readonly name?: string; readonly hash?: { readonly name?: string } } =
+    request.signatureAlgorithm;
+  const isStrong = name === "Ed25519" || /^SHA-(256|384|512)$/.test(hash?.name ?? "");
   return {
-    signed: new Uint8Array(request.certificationRequestInfoRaw ?? AsnConvert.serialize(info)),
-    signature: new Uint8Array(request.signature),
-    signatureAlgorithm: request.signatureAlgorithm.algorithm,
-    publicKey: new Uint8Array(AsnConvert.serialize(info.subjectPKInfo)),
+    key: createPublicKey({ key: Buffer.from(request.publicKey.rawData), format: "der", type: "spki" }),
+    isSigned: async () => isStrong && request.verify().catch(() => false),
   };
 }
 
-function extensionsOf(template: CertificateTemplate, issuer: Issuer): Extension[] {
+async function extensionsOf(template: CertificateTemplate, issuer: Issuer): Promise<x509.Extension[]> {
   const { authority, usage, names } = template;
-  const flags = authority
-    ? KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign
-    : KeyUsageFlags.digitalSignature;
-  const basic = authority
-    ? new BasicConstraints({ cA: true, pathLenConstraint: authority.pathLength })
-    : new BasicConstraints({ cA: false });
-  const subjectKey = new SubjectKeyIdentifier(keyIdentifier(template.subjectKey));
-  const issuerKey = new KeyIdentifier(keyIdentifier(issuer.publicKey));
+  const { cRLSign, digitalSignature, keyCertSign } = x509.KeyUsageFlags;
+  const flags = (authority ? keyCertSign | cRLSign : digitalSignature) as x509.KeyUsageFlags;
   return [
-    extension(id_ce_basicConstraints, basic, true),
-    extension(id_ce_keyUsage, new KeyUsage(flags), true),
-    usage && extension(id_ce_extKeyUsage, new ExtendedKeyUsage(purposes[usage]), false),
-    extension(id_ce_subjectKeyIdentifier, subjectKey, false),
-    extension(id_ce_authorityKeyIdentifier, new AuthorityKeyIdentifier({ keyIdentifier: issuerKey }), false),
-    authority?.permitted &&
-      extension(id_ce_nameConstraints, nameConstraints(authority.permitted, authority.excluded, usage), true),
-    names && extension(id_ce_subjectAltName, new SubjectAlternativeName(generalNames(names)), false),
+    new x509.BasicConstraintsExtension(authority !== undefined, authority?.pathLength, true),
+    new x509.KeyUsagesExtension(flags, true),
+    usage && new x509.ExtendedKeyUsageExtension(purposes[usage]),
+    new x509.SubjectKeyIdentifierExtension(await keyIdentifier(template.subjectKey)),
+    new x509.AuthorityKeyIdentifierExtension(await keyIdentifier(issuer.publicKey)),
+    authority?.permitted && nameConstraints(authority.permitted, authority.excluded, usage),
+    names &&
+      new x509.SubjectAlternativeNameExtension([
+        ...names.dnsNames.map((value) => ({ type: "dns", value }) as const),
+        ...names.ipAddresses.map((value) => ({ type: "ip", value }) as const),
+      ]),
   ].filter((each) => each !== undefined);
 }
 
-function extension(extnID: string, value: object, critical: boolean): Extension {
-  return new Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) });
-}
-
+/** @peculiar/x509 has no class for this extension. */
 function nameConstraints(
   permitted: CertificateNames,
   excluded: CertificateNames | undefined,
   usage: CertificateTemplate["usage"],
-): NameConstraints {
+): x509.Extension {
   const otherKinds =
     usage === "mesh" ? [{ rfc822Name: NOWHERE }, { uniformResourceIdentifier: NOWHERE }] : [];
-  return new NameConstraints({
+  const constraints = new NameConstraints({
     permittedSubtrees: subtreesOf(permitted, otherKinds),
     // RFC 5280 does not allow an empty list.
     ...(excluded !== undefined && !isEmpty(excluded) && { excludedSubtrees: subtreesOf(excluded) }),
   });
+  return new x509.Extension(id_ce_nameConstraints, true, AsnConvert.serialize(constraints));
 }
 
 /** Matches these names and their subdomains, and exactly these addresses and networks. */
@@ -198,59 +144,33 @@ function subtreesOf(
     address.includes("/") ? address : `${address}/${address.includes(":") ? 128 : 32}`,
   );
   const bases = [
-    ...generalNames({ dnsNames, ipAddresses: networks }),
-    ...others.map((name) => new GeneralName(name)),
+    ...dnsNames.map((dNSName) => ({ dNSName })),
+    ...networks.map((iPAddress) => ({ iPAddress })),
+    ...others,
   ];
-  return new GeneralSubtrees(bases.map((base) => new GeneralSubtree({ base, minimum: 0 })));
+  return new GeneralSubtrees(bases.map((base) => new GeneralSubtree({ base: new GeneralName(base) })));
 }
 
-function generalNames({ dnsNames, ipAddresses }: CertificateNames): GeneralName[] {
-  return [
-    ...dnsNames.map((dNSName) => new GeneralName({ dNSName })),
-    ...ipAddresses.map((iPAddress) => new GeneralName({ iPAddress })),
-  ];
-}
-
-function nameOf(commonName: string, organizations: readonly string[] = []): Name {
-  const part = (type: string, text: string): RelativeDistinguishedName => {
-    const value = new AttributeValue({ utf8String: text });
-    return new RelativeDistinguishedName([new AttributeTypeAndValue({ type, value })]);
-  };
-  return new Name([
-    ...organizations.map((name) => part(ORGANIZATION, name)),
-    part(COMMON_NAME, commonName.slice(0, MAX_COMMON_NAME)),
+/** Always UTF8String, as in stored CAs: some clients compare an issuer's name with its CA's byte by byte. */
+function nameOf(commonName: string, organizations: readonly string[] = []): x509.Name {
+  return new x509.Name([
+    ...organizations.map((utf8String) => ({ O: [{ utf8String }] })),
+    { CN: [{ utf8String: commonName.slice(0, MAX_COMMON_NAME) }] },
   ]);
 }
 
-/** Method 1 of RFC 7093 section 2: SHA-256 of the key's bits, truncated to 160 bits. */
-function keyIdentifier(key: KeyObject): ArrayBuffer {
-  const bits = new Uint8Array(publicKeyInfo(key).subjectPublicKey);
-  return toBuffer(createHash("sha256").update(bits).digest().subarray(0, 20));
+/** Method 1 of RFC 7093 section 2, as in stored CAs: SHA-256 of the key's bits, truncated to 160 bits. */
+async function keyIdentifier(key: KeyObject): Promise<string> {
+  return Buffer.from(await publicKeyOf(key).getKeyIdentifier("SHA-256"), 0, 20).toString("hex");
 }
 
-function publicKeyInfo(key: KeyObject): SubjectPublicKeyInfo {
-  return AsnConvert.parse(key.export({ type: "spki", format: "der" }), SubjectPublicKeyInfo);
+function publicKeyOf(key: KeyObject): x509.PublicKey {
+  return new x509.PublicKey(key.export({ type: "spki", format: "der" }));
 }
 
-/** Positive and full-length, so that it is already in DER's minimal form (RFC 5280 section 4.1.2.2). */
-function serialNumber(): Uint8Array {
+/** Positive and full-length, so that it always takes the same space in DER (RFC 5280 section 4.1.2.2). */
+function serialNumber(): string {
   const serial = randomBytes(SERIAL_BYTES);
   serial[0] = ((serial[0] ?? 0) & 0x7f) | 0x40;
-  return serial;
-}
-
-function signature(signed: Uint8Array, key: KeyObject): ArrayBuffer {
-  return toBuffer(sign("sha256", signed, { key, dsaEncoding: "der" }));
-}
-
-function toBuffer(bytes: Uint8Array): ArrayBuffer {
-  return new Uint8Array(bytes).buffer;
-}
-
-function toPem(label: string, der: ArrayBuffer): string {
-  const lines =
-    Buffer.from(der)
-      .toString("base64")
-      .match(/.{1,64}/g) ?? [];
-  return `-----BEGIN ${label}-----\n${lines.join("\n")}\n-----END ${label}-----\n`;
+  return serial.toString("hex");
 }

@@ -1,6 +1,5 @@
 // Up to 0.4.0, a node's CA repeated its addresses as alternative names, so BoringSSL rejects it; see `withoutAddresses`.
 // Only the root's key can change that. Other clients accept such a CA, so nobody is asked for a password: the repair waits for the next one.
-import { setImmediate } from "node:timers/promises";
 import type { NodeId } from "@pi-controller/schema";
 import { normalNames } from "../certificates/certificate-names.ts";
 import { nodeAuthorityTemplate } from "../certificates/profiles.ts";
@@ -45,10 +44,11 @@ export async function reissueAuthorities(
     const excluded = nodeExclusions(names, trust.view.members.size);
     const subject = { name: nodeName(node) ?? node, key: stored.parsed.publicKey, names, excluded };
     const issue = (issuer: Root) => buildCertificate(nodeAuthorityTemplate(subject, issuer), issuer);
-    const certificates = { certificate: issue(root), ...(nextRoot && { nextCertificate: issue(nextRoot) }) };
+    const certificates = {
+      certificate: await issue(root),
+      ...(nextRoot && { nextCertificate: await issue(nextRoot) }),
+    };
     envelopes.push(trust.sign({ kind: "certificate", node, requestVersion, ...certificates }, [authority]));
-    // A whole mesh in one go would stall the main thread.
-    await setImmediate();
   }
   await trust.publish(envelopes);
 }

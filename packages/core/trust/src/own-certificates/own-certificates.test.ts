@@ -12,7 +12,7 @@ import { validityOf } from "./validity.ts";
 
 const NAME = "pi.example.org";
 const POLL_MS = 5_000;
-const authority = outsideAuthority();
+const authority = await outsideAuthority();
 const issue = (options: IssueOptions = {}, names = [NAME]) =>
   authority.issue(names, { notBeforeMs: START_MS - DAY_MS, ...options });
 const EXPIRED = { notBeforeMs: START_MS - 100 * DAY_MS };
@@ -50,9 +50,9 @@ async function follow(...directories: string[]) {
   return { certificates, error, poll, served, problem: () => certificates.list()[0]?.problem?.message };
 }
 
-describe("reloading", () => {
+describe("reloading", async () => {
   it("keeps serving, without an error, while certificate and key are written one after the other", async () => {
-    const [old, renewed] = [issue(), issue()];
+    const [old, renewed] = [await issue(), await issue()];
     const directory = write(temporaryDirectory(), old);
     const { error, poll, served } = await follow(directory);
     // The first step is a usable certificate without its chain.
@@ -71,7 +71,7 @@ describe("reloading", () => {
     for (const file of ["cert.pem", "key.pem"]) symlinkSync(join("..data", file), join(directory, file));
     const { poll, served } = await follow(directory);
     for (const version of ["..1", "..2", "..3"]) {
-      const renewed = issue();
+      const renewed = await issue();
       write(join(directory, version), renewed);
       symlinkSync(version, join(directory, "..new"));
       renameSync(join(directory, "..new"), join(directory, "..data"));
@@ -85,17 +85,17 @@ describe("reloading", () => {
     const { certificates, poll } = await follow(directory);
     const problem = { message: "The certificate file does not exist." };
     expect(certificates.list()).toMatchObject([{ state: "not-loaded", served: null, problem }]);
-    write(directory, issue());
+    write(directory, await issue());
     await poll();
     expect(certificates.list()).toMatchObject([{ state: "valid", served: { names: [NAME] }, problem: null }]);
   });
 
   it.each([
-    ["a key that does not match", { ...issue(), key: issue().key }, "does not belong"],
-    ["an expired certificate", issue(EXPIRED), "has expired"],
-    ["a huge file", { ...issue(), cert: "x".repeat(300_000) }, "larger than 256 KiB"],
+    ["a key that does not match", { ...(await issue()), key: (await issue()).key }, "does not belong"],
+    ["an expired certificate", await issue(EXPIRED), "has expired"],
+    ["a huge file", { ...(await issue()), cert: "x".repeat(300_000) }, "larger than 256 KiB"],
   ])("keeps a good certificate despite %s, and logs that once", async (_what, bad, message) => {
-    const good = issue();
+    const good = await issue();
     const directory = write(temporaryDirectory(), good);
     const { error, poll, problem, served } = await follow(directory);
     write(directory, bad);
@@ -105,7 +105,7 @@ describe("reloading", () => {
   });
 
   it("keeps a certificate whose files were deleted", async () => {
-    const good = issue();
+    const good = await issue();
     const directory = write(temporaryDirectory(), good);
     const { poll, problem, served } = await follow(directory);
     rmSync(join(directory, "key.pem"));
@@ -114,7 +114,7 @@ describe("reloading", () => {
   });
 
   it("waits with a renewed certificate until it is valid", async () => {
-    const [old, early] = [issue(), issue({ notBeforeMs: START_MS + 3 * POLL_MS })];
+    const [old, early] = [await issue(), await issue({ notBeforeMs: START_MS + 3 * POLL_MS })];
     const directory = write(temporaryDirectory(), old);
     const { poll, problem, served } = await follow(directory);
     write(directory, early);
@@ -136,7 +136,7 @@ describe("choosing by name", () => {
     follow(...all.map((each) => write(temporaryDirectory(), each)));
 
   it("prefers an exact name to a wildcard, which stands for one label", async () => {
-    const [wildcard, exact] = [issue({}, ["*.example.org"]), issue()];
+    const [wildcard, exact] = [await issue({}, ["*.example.org"]), await issue()];
     const { served } = await followAll(wildcard, exact);
     const names = ["PI.example.org.", "b.example.org", "example.org", "a.b.example.org", "pi.local"];
     expect(names.map((name) => served(name))).toEqual([
@@ -149,12 +149,12 @@ describe("choosing by name", () => {
   });
 
   it("prefers a valid wildcard to an expired exact name", async () => {
-    const wildcard = issue({}, ["*.example.org"]);
-    expect((await followAll(issue(EXPIRED), wildcard)).served()).toBe(wildcard.cert);
+    const wildcard = await issue({}, ["*.example.org"]);
+    expect((await followAll(await issue(EXPIRED), wildcard)).served()).toBe(wildcard.cert);
   });
 
   it("serves an expired certificate if there is no other, so that clients name the cause", async () => {
-    const expired = issue(EXPIRED);
+    const expired = await issue(EXPIRED);
     expect((await followAll(expired)).served()).toBe(expired.cert);
   });
 });

@@ -3,15 +3,15 @@ import { expect, it } from "vitest";
 import { outsideAuthority } from "../testing/own-certificates.ts";
 import { parseCertificate } from "./parse-certificate.ts";
 
-const { intermediate, issue, root } = outsideAuthority();
-const { cert, key, leaf } = issue(["pi.example.org"]);
-const other = issue(["other.example.org"]);
+const { intermediate, issue, root } = await outsideAuthority();
+const { cert, key, leaf } = await issue(["pi.example.org"]);
+const other = await issue(["other.example.org"]);
 
 const keyAs = (type: "pkcs1" | "pkcs8" | "sec1", pem: string, options = {}) =>
   createPrivateKey(pem).export({ type, format: "pem", ...options });
 
-it("reads the names, issuer and fingerprint", () => {
-  expect(parseCertificate(issue(["Pi.Example.org", "*.example.org"])).names).toEqual([
+it("reads the names, issuer and fingerprint", async () => {
+  expect(parseCertificate(await issue(["Pi.Example.org", "*.example.org"])).names).toEqual([
     "pi.example.org",
     "*.example.org",
   ]);
@@ -21,8 +21,8 @@ it("reads the names, issuer and fingerprint", () => {
   });
 });
 
-it("leaves .local names and localhost to the mesh's certificate", () => {
-  const { names } = parseCertificate(issue(["pi.local", "*.local", "localhost", "pi.example.org"]));
+it("leaves .local names and localhost to the mesh's certificate", async () => {
+  const { names } = parseCertificate(await issue(["pi.local", "*.local", "localhost", "pi.example.org"]));
   expect(names).toEqual(["pi.example.org"]);
 });
 
@@ -47,19 +47,22 @@ it("sorts a chain of three", () => {
   expect(parseCertificate({ cert: root + leaf + intermediate, key }).cert).toBe(cert + root);
 });
 
-it("accepts an RSA key in PKCS #1", () => {
-  const rsa = issue(["pi.example.org"], { keys: generateKeyPairSync("rsa", { modulusLength: 2_048 }) });
+it("accepts an RSA key in PKCS #1", async () => {
+  const rsa = await issue(["pi.example.org"], { keys: generateKeyPairSync("rsa", { modulusLength: 2_048 }) });
   expect(parseCertificate({ cert: rsa.cert, key: keyAs("pkcs1", rsa.key) }).key).toBe(rsa.key);
 });
 
-it("takes the longest-lasting of several certificates for one key", () => {
+it("takes the longest-lasting of several certificates for one key", async () => {
   const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const [old, renewed] = [issue(["a.example.org"], { keys, days: 1 }), issue(["a.example.org"], { keys })];
+  const [old, renewed] = [
+    await issue(["a.example.org"], { keys, days: 1 }),
+    await issue(["a.example.org"], { keys }),
+  ];
   expect(parseCertificate({ cert: old.cert + renewed.cert, key: old.key }).cert).toBe(renewed.cert);
 });
 
 const encryption = { cipher: "aes-256-cbc", passphrase: "secret" };
-const weak = issue(["pi.example.org"], { keys: generateKeyPairSync("rsa", { modulusLength: 512 }) });
+const weak = await issue(["pi.example.org"], { keys: generateKeyPairSync("rsa", { modulusLength: 512 }) });
 
 it.each([
   ["an empty file", { cert: "\n", key }, "certificate file is empty"],
@@ -72,7 +75,7 @@ it.each([
   ["another certificate's key", { cert, key: other.key }, "does not belong"],
   ["an encrypted PKCS #8 key", { cert, key: keyAs("pkcs8", key, encryption) }, "encrypted"],
   ["an encrypted EC key", { cert, key: keyAs("sec1", key, encryption) }, "encrypted"],
-  ["a certificate for .local alone", issue(["pi.local"]), "no usable host name"],
+  ["a certificate for .local alone", await issue(["pi.local"]), "no usable host name"],
   ["a key that is too short for TLS", weak, "TLS cannot use"],
 ])("refuses %s", (_what, texts, message) => {
   expect(() => parseCertificate(texts)).toThrow(message);

@@ -92,11 +92,14 @@ export interface CertificateMesh {
 }
 
 /** A root without constraints. */
-function releasedRoot(nowMs: number): Awaited<ReturnType<typeof createRoot>> {
+async function releasedRoot(nowMs: number): Promise<Awaited<ReturnType<typeof createRoot>>> {
   const keys = newKeyPair();
   const { usage: _usage, ...template } = rootTemplate("home", keys.publicKey, nowMs);
   return {
-    certificatePem: buildCertificate({ ...template, authority: { pathLength: 1 } }, { ...template, ...keys }),
+    certificatePem: await buildCertificate(
+      { ...template, authority: { pathLength: 1 } },
+      { ...template, ...keys },
+    ),
     privateKeyPkcs8: new Uint8Array(keys.privateKey.export({ type: "pkcs8", format: "der" })),
   };
 }
@@ -109,7 +112,7 @@ export async function certificateMesh(
   const clock = new VirtualClock(startMs);
   const hasher = new PasswordHasher({ clock: systemClock() }, { cost: testCost });
   const first = testNode("first");
-  const root = isReleasedRoot ? releasedRoot(startMs) : await createRoot("home", startMs);
+  const root = isReleasedRoot ? await releasedRoot(startMs) : await createRoot("home", startMs);
   const founded = await newMesh(
     { hasher },
     {

@@ -15,7 +15,7 @@ export interface IssueOptions {
 const newKeys = () => generateKeyPairSync("ec", { namedCurve: "P-256" });
 
 /** A certificate authority outside the mesh, with a root and an intermediate. All certificates and keys are PEM. */
-export function outsideAuthority() {
+export async function outsideAuthority() {
   const rootIssuer = { commonName: "Test Root", ...newKeys() };
   const issuer = { commonName: "Test Intermediate", ...newKeys() };
   const lifetime = { notBeforeMs: 0, notAfterMs: Date.now() + 3_650 * DAY_MS };
@@ -24,9 +24,9 @@ export function outsideAuthority() {
       { commonName, subjectKey: publicKey, ...lifetime, authority: { pathLength } },
       rootIssuer,
     );
-  const intermediate = certify(issuer, 0);
+  const intermediate = await certify(issuer, 0);
 
-  function issue(
+  async function issue(
     dnsNames: readonly string[],
     {
       days = 90,
@@ -38,10 +38,10 @@ export function outsideAuthority() {
     const names = { dnsNames, ipAddresses };
     const validity = { notBeforeMs, notAfterMs: notBeforeMs + days * DAY_MS };
     const subject = { commonName: "server", subjectKey: keys.publicKey, usage: "server", names } as const;
-    const leaf = buildCertificate({ ...subject, ...validity }, issuer);
+    const leaf = await buildCertificate({ ...subject, ...validity }, issuer);
     const key = keys.privateKey.export({ type: "pkcs8", format: "pem" });
     return { leaf, cert: leaf + intermediate, key };
   }
 
-  return { root: certify(rootIssuer, 1), intermediate, issue };
+  return { root: await certify(rootIssuer, 1), intermediate, issue };
 }

@@ -6,7 +6,7 @@ import { asUser, startApi } from "../testing/start-api.ts";
 import { authority, overTls, protocols } from "../testing/tls-clients.ts";
 import { cookieNames } from "./cookies.ts";
 
-const { cert, key } = authority.issue(["client"]);
+const { cert, key } = await authority.issue(["client"]);
 const client = { cert, key };
 
 describe.each(protocols)("with %s over TLS", (_name, send) => {

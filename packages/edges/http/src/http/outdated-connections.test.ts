@@ -11,12 +11,12 @@ import { connectionInfo } from "./connection-info.ts";
 import { HttpServer } from "./http-server.ts";
 import { createRequestFilter } from "./request-filter.ts";
 
-const client = authority.issue(["robot.local"]);
+const client = await authority.issue(["robot.local"]);
 
 /** Starts a server that answers whether it has seen a client certificate. */
 async function start() {
   const changes = new Emitter<void>(() => undefined);
-  let context: { key: string; cert: string; ca?: string } = authority.issue(["door.local"]);
+  let context: { key: string; cert: string; ca?: string } = await authority.issue(["door.local"]);
   const settings = settingsOf({ host: "127.0.0.1", port: 0, version: "" });
   const clock = systemClock();
   const server = new HttpServer(

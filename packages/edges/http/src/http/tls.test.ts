@@ -10,18 +10,18 @@ import { HttpServer } from "./http-server.ts";
 import { createRequestFilter } from "./request-filter.ts";
 
 const NAME = "pi.example.org";
-const [mesh, outside] = [outsideAuthority(), outsideAuthority()];
+const [mesh, outside] = [await outsideAuthority(), await outsideAuthority()];
 
 /** Starts a server with the mesh's certificate for `door.local`, its chain for the name `gate.local`, and one for `NAME` that the test can replace. */
-async function start(own = outside.issue([NAME])) {
-  const current = { own };
+async function start(own?: Awaited<ReturnType<typeof outside.issue>>) {
+  const current = { own: own ?? (await outside.issue([NAME])) };
   const ownCertificates = {
     hostNames: () => [NAME],
     certificateFor: (name: string) => (name === NAME ? current.own : undefined),
   };
   const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const byName = { names: ["gate.local", NAME], cert: mesh.issue(["gate.local"], { keys }).cert };
-  const meshContext = { ...mesh.issue(["door.local"], { keys }), byName, ca: mesh.root };
+  const byName = { names: ["gate.local", NAME], cert: (await mesh.issue(["gate.local"], { keys })).cert };
+  const meshContext = { ...(await mesh.issue(["door.local"], { keys })), byName, ca: mesh.root };
   const settings = settingsOf({ host: "127.0.0.1", port: 0, version: "" });
   const clock = systemClock();
   const server = new HttpServer(
@@ -63,7 +63,7 @@ it("serves an own certificate with its chain for its name", async () => {
 
 it("serves an RSA certificate, although clients prefer the mesh's type of key", async () => {
   const keys = generateKeyPairSync("rsa", { modulusLength: 2_048 });
-  const { current, handshake } = await start(outside.issue([NAME], { keys }));
+  const { current, handshake } = await start(await outside.issue([NAME], { keys }));
   expect(leafOf(await handshake())).toBe(current.own.leaf);
 });
 
@@ -87,7 +87,7 @@ it.each(["gate.local", "Gate.Local."])(
 
 it("resumes a session under one of the mesh's names, with its client certificate", async () => {
   const { handshake } = await start();
-  const { cert, key } = mesh.issue(["client"]);
+  const { cert, key } = await mesh.issue(["client"]);
   const options = { servername: "gate.local", ca: mesh.root, cert, key };
   const [session] = (await once(await handshake(options), "session")) as [Buffer];
   const socket = await handshake({ ...options, session });
@@ -100,7 +100,7 @@ it("resumes a session under one of the mesh's names, with its client certificate
 it("serves a renewed certificate to new connections, and keeps the open ones", async () => {
   const { current, handshake } = await start();
   const open = await handshake();
-  current.own = outside.issue([NAME]);
+  current.own = await outside.issue([NAME]);
   expect(leafOf(await handshake())).toBe(current.own.leaf);
   expect(await get(open)).toContain("200 OK");
 });
@@ -117,15 +117,15 @@ it("refuses TLS 1.2 under an own name", async () => {
 
 it("receives a client certificate under an own name", async () => {
   const { handshake } = await start();
-  const { cert, key } = mesh.issue(["client"]);
+  const { cert, key } = await mesh.issue(["client"]);
   const socket = await handshake({ cert, key });
   const fingerprint = socket.getX509Certificate()?.fingerprint256.replaceAll(":", "").toLowerCase();
   expect(await get(socket)).toContain(fingerprint);
 });
 
 it("fails only the handshake if an own certificate is unusable", async () => {
-  const { current, handshake } = await start({ ...outside.issue([NAME]), key: "no key" });
+  const { current, handshake } = await start({ ...(await outside.issue([NAME])), key: "no key" });
   await expect(handshake()).rejects.toThrow();
-  current.own = outside.issue([NAME]);
+  current.own = await outside.issue([NAME]);
   expect((await handshake()).authorized).toBe(true);
 });

@@ -8,8 +8,8 @@ import { outsideAuthority } from "@pi-controller/trust/own-certificates-testing"
 import { onTestFinished } from "vitest";
 import type { SecureContextSource } from "../http/tls.ts";
 
-export const authority = outsideAuthority();
-const context = { ...authority.issue(["door.local", "home.local"]), ca: authority.root };
+export const authority = await outsideAuthority();
+const context = { ...(await authority.issue(["door.local", "home.local"])), ca: authority.root };
 const tls: SecureContextSource = { secureContext: () => context, observe: () => () => {} };
 
 /** The settings for an API that serves only TLS, with a certificate for `door.local` and `home.local`. */

@@ -154,11 +154,11 @@ export class TestPorts {
   }
 }
 
-function authorityFor(host: string): { certificate: string; key: string } {
+async function authorityFor(host: string): Promise<{ certificate: string; key: string }> {
   const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const commonName = `${host} authority`;
   const validity = { notBeforeMs: 0, notAfterMs: Date.UTC(9_999, 0) };
-  const certificate = buildCertificate(
+  const certificate = await buildCertificate(
     {
       commonName,
       subjectKey: keys.publicKey,

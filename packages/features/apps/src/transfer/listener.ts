@@ -19,7 +19,6 @@ import {
   SingleTimer,
 } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { buildCertificate } from "@pi-controller/trust/x509";
 import { reach } from "./client.ts";
 import {
   MAX_ADDRESSES,
@@ -148,7 +147,8 @@ async function listen(
   const keys = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const commonName = "Pi-Controller transfer";
   const names = { dnsNames: [], ipAddresses: addresses };
-  const certificate = buildCertificate(
+  const { buildCertificate } = await import("@pi-controller/trust/x509");
+  const certificate = await buildCertificate(
     {
       commonName,
       subjectKey: keys.publicKey,

@@ -133,7 +133,7 @@ export class Operator implements Service {
     };
     // An extension's later children, and what it adds to pods, may depend on its earlier children.
     for (let hasAdded = true; hasAdded;) {
-      const children = this.#extensionChildren(runtime);
+      const children = await this.#extensionChildren(runtime);
       if ("state" in children) return [...problems, children];
       hasAdded = await applyNew(children);
     }
@@ -159,10 +159,13 @@ export class Operator implements Service {
   }
 
   /** @returns the reason if an extension refuses the spec */
-  #extensionChildren(runtime: ClassRuntime): readonly Child[] | Health {
+  async #extensionChildren(runtime: ClassRuntime): Promise<readonly Child[] | Health> {
     const { cache, extensions } = this.#components;
     try {
-      return extensions.flatMap((extension) => extension.children?.(cache.view(runtime)) ?? []);
+      const children: Child[] = [];
+      for (const extension of extensions)
+        children.push(...((await extension.children?.(cache.view(runtime))) ?? []));
+      return children;
     } catch (error) {
       return { state: "Degraded", reason: "Invalid", message: errorMessage(error) };
     }

@@ -43,7 +43,7 @@ export interface RuntimeExtension {
    *
    * @throws Error to refuse the spec, which makes the ClassRuntime `Degraded` and leaves its children as they are
    */
-  children?(view: RuntimeView): readonly Child[];
+  children?(view: RuntimeView): Promise<readonly Child[]>;
   /** Called for each function, once `children` exist. */
   podAdditions?(view: RuntimeView, functionKey: string): PodAdditions;
   /** Becomes `status.store`, and counts towards the state. Undefined if the ClassRuntime has no store. */

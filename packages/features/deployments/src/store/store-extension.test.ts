@@ -20,9 +20,9 @@ function view(store: StoreSpec, live: Live, pods: readonly KubePod[] = []): Runt
 }
 
 /** Records the missing children as existing, each Service with a new address, until none is missing. */
-function settle(store: StoreSpec, live: Live = new Map(), network = "10.43.0"): Live {
+async function settle(store: StoreSpec, live: Live = new Map(), network = "10.43.0"): Promise<Live> {
   for (;;) {
-    const children = storeExtension.children(view(store, live));
+    const children = await storeExtension.children(view(store, live));
     const missing = children.filter(({ kind, name }) => !live.has(`${kind}/${name}`));
     if (missing.length === 0) return live;
     for (const { kind, name, body } of missing) {
@@ -43,46 +43,46 @@ describe("the store's children", () => {
     expect(NAME).toBe("shop-object-store-633279");
   });
 
-  it("are absent for a class without objects", () => {
+  it("are absent for a class without objects", async () => {
     const stateless = viewOf(classRuntime());
-    expect(storeExtension.children(stateless)).toEqual([]);
+    expect(await storeExtension.children(stateless)).toEqual([]);
     expect(storeExtension.podAdditions(stateless, "web")).toEqual({});
     expect(storeExtension.storeStatus(stateless)).toBeUndefined();
   });
 
-  it("are a Secret, a Service and a StatefulSet for a single Valkey", () => {
+  it("are a Secret, a Service and a StatefulSet for a single Valkey", async () => {
     const single = { ...VALKEY, replicas: 1 };
-    expect(kinds(storeExtension.children(view(single, settle(single))))).toEqual([
+    expect(kinds(await storeExtension.children(view(single, await settle(single))))).toEqual([
       "Secret",
       "Service",
       "StatefulSet",
     ]);
   });
 
-  it("omit the StatefulSet while the Services belong to a deleted ClassRuntime", () => {
-    const live = settle(VALKEY);
+  it("omit the StatefulSet while the Services belong to a deleted ClassRuntime", async () => {
+    const live = await settle(VALKEY);
     const ownerReferences = [{ apiVersion: "v1", kind: "ClassRuntime", name: "shop", uid: "earlier" }];
     live.set(`Service/${NAME}-1`, {
       metadata: { ...metadataOf(`${NAME}-1`), ownerReferences },
       spec: { clusterIP: "10.43.9.9" },
     });
-    expect(kinds(storeExtension.children(view(VALKEY, live)))).not.toContain("StatefulSet");
+    expect(kinds(await storeExtension.children(view(VALKEY, live)))).not.toContain("StatefulSet");
   });
 
   it.each([VALKEY, ETCD])(
     "are identical under every leader for $engine, with credentials only in Secrets",
-    (store) => {
-      const live = settle(store);
-      const render = () => [
-        storeExtension.children(view(store, live)),
+    async (store) => {
+      const live = await settle(store);
+      const render = async () => [
+        await storeExtension.children(view(store, live)),
         storeExtension.podAdditions(view(store, live), "web"),
       ];
-      expect(render()).toEqual(render());
+      expect(await render()).toEqual(await render());
       const location = locateStore((kind, name) => live.get(`${kind}/${name}`), NAME);
       const credential = location?.engine === "etcd" ? location.tls.key.split("\n")[1] : location?.password;
       expect(credential?.length).toBeGreaterThan(40);
-      expect(JSON.stringify(render())).not.toContain(credential);
-      expect(JSON.stringify(render())).not.toContain("ca.key");
+      expect(JSON.stringify(await render())).not.toContain(credential);
+      expect(JSON.stringify(await render())).not.toContain("ca.key");
     },
   );
 
@@ -91,20 +91,23 @@ describe("the store's children", () => {
     { replicas: 1 },
     { size: "2Gi" },
     { storageClassName: "ssd" },
-  ])("are refused if %o does not match the retained volumes", (change) => {
-    const live = retained(settle(VALKEY));
-    expect(() => storeExtension.children(view({ ...VALKEY, ...change }, live))).toThrow(
+  ])("are refused if %o does not match the retained volumes", async (change) => {
+    const live = retained(await settle(VALKEY));
+    await expect(storeExtension.children(view({ ...VALKEY, ...change }, live))).rejects.toThrow(
       "The object store already exists as valkey with 3 replicas of 1024 MiB",
     );
   });
 
-  it("are accepted with a different image or an equivalent size", () => {
-    const live = settle({ ...VALKEY, image: "valkey:10", size: "1073741824" }, retained(settle(VALKEY)));
+  it("are accepted with a different image or an equivalent size", async () => {
+    const live = await settle(
+      { ...VALKEY, image: "valkey:10", size: "1073741824" },
+      retained(await settle(VALKEY)),
+    );
     expect(live.has(`StatefulSet/${NAME}`)).toBe(true);
   });
 
-  it("include a certificate from the retained CA for etcd's new address", () => {
-    const live = settle(ETCD, retained(settle(ETCD)), "10.43.7");
+  it("include a certificate from the retained CA for etcd's new address", async () => {
+    const live = await settle(ETCD, retained(await settle(ETCD)), "10.43.7");
     const [authority, server] = [...live]
       .filter(([key]) => key.startsWith("Secret/"))
       .map(([, secret]) => secret);
@@ -118,8 +121,8 @@ describe("the store's children", () => {
 });
 
 describe("the status of a replicated Valkey", () => {
-  it("is Available only once its Service points to the primary", () => {
-    const live = settle(VALKEY);
+  it("is Available only once its Service points to the primary", async () => {
+    const live = await settle(VALKEY);
     const conditions = [{ type: "Ready", status: "True" }];
     const pods = [0, 1, 2].map((ordinal) => ({
       metadata: metadataOf(`${NAME}-${ordinal}`),

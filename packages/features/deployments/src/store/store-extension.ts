@@ -24,17 +24,17 @@ const STARTUP_SECONDS = 45;
 
 /** Adds the object store to a ClassRuntime: first its Secret and Services, and once they exist, its pods. */
 export const storeExtension: Required<RuntimeExtension> = {
-  children(view) {
+  async children(view) {
     const { runtime } = view;
     const spec = runtime.spec.store;
     if (spec === undefined) return [];
-    const first = [secret(view, spec), ...services(view, spec)];
+    const first = [await secret(view, spec), ...services(view, spec)];
     const store = placedStore(view, spec);
     if (store === undefined) return first;
     const template = TEMPLATES[spec.engine];
     return [
       ...first,
-      ...(template.children?.(store, (name) => view.child("Secret", name)) ?? []),
+      ...((await template.children?.(store, (name) => view.child("Secret", name))) ?? []),
       statefulSet(runtime, spec, { store, template }),
       ...(spec.replicas > 1 ? [disruptionBudget(runtime, store.name)] : []),
     ];
@@ -92,7 +92,7 @@ function placedStore(view: RuntimeView, spec: StoreSpec): PlacedStore | undefine
 }
 
 /** @throws MeshError FAILED_PRECONDITION if the spec does not match the volumes that exist */
-function secret(view: RuntimeView, spec: StoreSpec): Child {
+async function secret(view: RuntimeView, spec: StoreSpec): Promise<Child> {
   const name = storeName(view.runtime.metadata.name);
   const labels = workloadLabels(view.runtime, name);
   const child = { kind: "Secret", name, labels, isCreatedOnce: true, isRetained: true } as const;
@@ -100,7 +100,7 @@ function secret(view: RuntimeView, spec: StoreSpec): Child {
   if (live === undefined) {
     const { engine, replicas, size, storageClassName } = spec;
     const layout = JSON.stringify({ engine, replicas, size, storageClassName });
-    return { ...child, body: secretBody({ layout, ...TEMPLATES[engine].createCredentials() }) };
+    return { ...child, body: secretBody({ layout, ...(await TEMPLATES[engine].createCredentials()) }) };
   }
   const layout = recordedLayout(live);
   const refusal = layout

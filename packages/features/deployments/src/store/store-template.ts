@@ -17,9 +17,9 @@ export interface PlacedStore {
 /** The engine-specific parts of a store's Kubernetes objects. */
 export interface StoreTemplate {
   /** The content of a new store's Secret. */
-  createCredentials(): Readonly<Record<string, string>>;
+  createCredentials(): Promise<Readonly<Record<string, string>>>;
   /** Further objects that the pods need. */
-  children?(store: PlacedStore, find: (name: string) => LiveChild | undefined): Child[];
+  children?(store: PlacedStore, find: (name: string) => LiveChild | undefined): Promise<Child[]>;
   containers(store: PlacedStore): StoreContainer[];
   /** Gives the store's containers their credentials. */
   serverAccess(store: PlacedStore): PodAdditions;

@@ -15,11 +15,14 @@ const MAX_QUOTA_BYTES = 8 * 1024 ** 3;
 
 export const etcdTemplate: StoreTemplate = {
   createCredentials: createEtcdCredentials,
-  children(store, find) {
+  async children(store, find) {
     const name = serverSecretName(store);
     const names = { dnsNames: [...store.topology.hosts], ipAddresses: [store.ip] };
-    const issue = () => secretBody(createServerCertificate(secretValue(store.secret, "ca.key"), names));
-    return [{ kind: "Secret", name, isCreatedOnce: true, body: find(name) === undefined ? issue() : {} }];
+    const issue = async () =>
+      secretBody(await createServerCertificate(secretValue(store.secret, "ca.key"), names));
+    return [
+      { kind: "Secret", name, isCreatedOnce: true, body: find(name) === undefined ? await issue() : {} },
+    ];
   },
   containers: ({ topology, volumeBytes }) =>
     etcdContainers({

@@ -8,7 +8,7 @@ const VOLUME_BYTES_PER_DATA_BYTE = 8;
 const DOWN_AFTER_MS = 5_000;
 
 export const valkeyTemplate: StoreTemplate = {
-  createCredentials: () => ({ password: randomBytes(24).toString("hex") }),
+  createCredentials: async () => ({ password: randomBytes(24).toString("hex") }),
   containers: ({ topology, volumeBytes }) =>
     valkeyContainers({
       ...topology,

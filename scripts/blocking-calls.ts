@@ -23,7 +23,7 @@ export const ALLOWED_CALLS: Readonly<Record<string, Readonly<Record<string, read
     ],
   },
   "LevelDB syncs in the thread pool, one batch at a time": {
-    "packages/core/document/src/store/level-store.ts": ["sync: true"],
+    "packages/core/document/src/store/batched-level.ts": ["sync: true"],
   },
   "Runs in a child process, or in the root helper": {
     "packages/core/database/src/check-file.ts": ["DatabaseSync"],

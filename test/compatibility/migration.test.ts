@@ -1,8 +1,19 @@
 // The migration of the latest release's data, on a bad day.
 // Features: all
 import { execFileSync } from "node:child_process";
-import { appendFileSync, existsSync, readFileSync, rmSync, statfsSync, watch, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  globSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  truncateSync,
+  watch,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
+import { levelStore } from "@pi-controller/document";
 import { mountSmallDisk } from "@pi-controller/runtime/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -23,9 +34,19 @@ const oldFilesIn = (directory: string) =>
   ["devices.json", "rules.json", "alert-channels"].map((name) => readFileSync(join(directory, name), "utf8"));
 
 async function expectMigration(options: ReturnType<typeof unpack>, oldFiles: readonly string[]) {
-  cleanup.peer(await PeerProcess.start(options));
+  const peer = cleanup.peer(await PeerProcess.start(options));
   expect(oldFilesIn(join(options.dataDirectory, "before-upgrade"))).toEqual(oldFiles);
   expect(oldFilesIn(options.dataDirectory)[0]).not.toBe(oldFiles[0]);
+  return peer;
+}
+
+async function logsIn(dataDirectory: string): Promise<string[]> {
+  const store = levelStore({ directory: join(dataDirectory, "documents") });
+  await store.open();
+  const logs: string[] = [];
+  for await (const { log } of store.read()) logs.push(log);
+  await store.close();
+  return logs;
 }
 
 describe.skipIf(skipWithout(capabilities.mounts))("the first start on the latest release's data", () => {
@@ -43,6 +64,34 @@ describe.skipIf(skipWithout(capabilities.mounts))("the first start on the latest
       await expectMigration(options, oldFiles);
     },
   );
+
+  it("is repeated from the old files after a kill as it rewrites the documents", async () => {
+    const options = unpack(cleanup.temporaryDirectory());
+    const oldFiles = oldFilesIn(options.dataDirectory);
+    // The store's marker is deleted after its old database, and before the new one is written.
+    const watcher = watch(
+      join(options.dataDirectory, "documents"),
+      (_event, changed) => changed === "format.json" && peer.signal("SIGKILL"),
+    );
+    const peer = cleanup.peer(new PeerProcess(options));
+    await peer.ended().finally(() => watcher.close());
+    await (await expectMigration(options, oldFiles)).kill("SIGTERM");
+    const migrated = await logsIn(options.dataDirectory);
+    expect(migrated.filter((log) => log.startsWith("node/"))).toHaveLength(2);
+  });
+
+  it("asks for --recover if the documents are damaged, and then sets them aside", async () => {
+    const options = unpack(cleanup.temporaryDirectory());
+    const { dataDirectory } = options;
+    for (const path of globSync(join(dataDirectory, "documents/level/*.{ldb,log}"))) truncateSync(path, 20);
+
+    const refused = cleanup.peer(new PeerProcess(options));
+    expect(await refused.ended()).toBe(1);
+    expect(refused.log).toContain("Start once with --recover");
+
+    cleanup.peer(await PeerProcess.start({ ...options, flags: [...options.flags, "--recover"] }));
+    expect(globSync("documents.damaged-*", { cwd: dataDirectory })).toHaveLength(1);
+  });
 
   it.each([
     ["is full", 0],

@@ -28,7 +28,6 @@ export async function forgeWriting(
   await store.open();
   try {
     const stored: StoredLog[] = [];
-    // Read everything, because a write carries a digest of all that was read.
     for await (const log of store.read()) stored.push(log);
     const found = stored.find(({ log }) => parseNodeLog(log)?.id === victim);
     const guid = parseNodeLog(found?.log ?? "")?.guid;

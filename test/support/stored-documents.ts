@@ -1,6 +1,6 @@
 // Reads documents from a store's logs, for tests that check what peers have stored.
 import { SharedDocument } from "../../packages/core/document/src/content/shared-document.ts";
-import { STORAGE_LOG } from "../../packages/core/document/src/names.ts";
+import { STORAGE_LOG } from "../../packages/core/document/src/store/store.ts";
 
 /** The documents in a store, by the name of their log: `mesh`, or `node/<id>/<guid>`. */
 export function storedDocuments(

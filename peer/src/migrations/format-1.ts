@@ -5,6 +5,7 @@ import { migrate as migrateAlerts } from "@pi-controller/alerts/migrations";
 import { migrate as migrateBackups } from "@pi-controller/backups/migrations";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { migrate as migrateDevices } from "@pi-controller/devices/migrations";
+import { migrate as migrateDocuments } from "@pi-controller/document/migrations";
 import type { MigrationContext } from "@pi-controller/feature/migration";
 import { stateIn } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
@@ -13,7 +14,7 @@ import { migrate as migrateRules } from "@pi-controller/rules/migrations";
 import { ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import type { Manifest } from "@pi-controller/schema";
 import { ownVault } from "../member/own-seal.ts";
-import { ACCEPTED } from "../storage/data-directory.ts";
+import { ACCEPTED, DOCUMENTS } from "../storage/data-directory.ts";
 
 /** Release 0.1.0 had these in place of `accepted-signatures`. */
 const DIGEST_FILES = ["accepted-flag-signatures", "accepted-deployment-signatures"];
@@ -31,6 +32,7 @@ export async function migrateToFormat1(directory: string, keys: KeyCipher, logge
     };
     return { logger, paths: statePaths(manifest, directory), state: stateIn(directory, manifest, options) };
   }
+  await migrateDocuments(join(directory, DOCUMENTS), logger);
   await migrateDevices(contextOf(manifests.devices));
   await migrateRules(contextOf(manifests.rules));
   await migrateAlerts(contextOf(manifests.alerts));

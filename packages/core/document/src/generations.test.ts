@@ -161,23 +161,17 @@ describe("a peer", () => {
   });
 });
 
-test("detects a newer copy if the store has several marks of unchecked writes", async () => {
+test("detects a newer copy by the version in the mark of unchecked writes", async () => {
   const { fixture, one, other } = await twoPeers();
   await fixture.end(one);
   const held = guidOf(one) ?? "";
   const own = { guid: held, client: nodeClient(one.id, held), clock: 0 };
-  const append = (unchecked: object): LogChange => ({
-    kind: "append",
-    log: "storage",
-    entry: encodeJson({ epoch: EPOCH, ordinal: 1, unchecked: { meshKeys: [], ownKeys: [], ...unchecked } }),
-  });
   const document = new SharedDocument();
   const log = `node/${one.id}/${held}`;
   // That writer has reused the clock of a lost write.
   const writes = ["a", "b"].map((id) => ({ collection: "things", id, record: JSON.stringify({ id, n: 1 }) }));
   await tamper(one, [
-    append({ mesh: { client: 1, clock: 0 } }),
-    append({ own }),
+    { kind: "replace", log: "storage", entry: encodeJson({ unchecked: { own } }) },
     { kind: "replace", log, entry: encodeWrites(document, own.client, writes) },
   ]);
   await fixture.begin(one);

@@ -5,9 +5,8 @@ import * as z from "zod";
 import type { Replica } from "./commit/replica.ts";
 import { type DocumentSet, meshReplica, type NodeReplica, nodeReplica } from "./document-set.ts";
 import { versionSchema } from "./generations.ts";
-import { decidingMark } from "./migrations/appended-marks.ts";
-import { generationOf, MESH_LOG, parseNodeLog, STORAGE_LOG } from "./names.ts";
-import type { LogChange, Store } from "./store/store.ts";
+import { generationOf, MESH_LOG, parseNodeLog } from "./names.ts";
+import { type LogChange, STORAGE_LOG, type Store } from "./store/store.ts";
 
 const storageSchema = z.object({
   /** Set while this node's document has not been compared with another node's copy since it was last written. */
@@ -127,11 +126,9 @@ async function readAll(store: Store): Promise<LoadedDocuments | undefined> {
   return { ...state, origin: "existing", mesh, nodes };
 }
 
-function readState(entries: readonly Uint8Array[]): StorageState {
+function readState([entry]: readonly Uint8Array[]): StorageState {
   try {
-    const read = entries.map((entry) => storageSchema.parse(JSON.parse(new TextDecoder().decode(entry))));
-    const marks = read.flatMap(({ unchecked }) => unchecked ?? []);
-    return { unchecked: decidingMark(marks) };
+    return storageSchema.parse(JSON.parse(new TextDecoder().decode(entry)));
   } catch (error) {
     throw new MeshError("DATA_LOSS", "The store's metadata cannot be read", { cause: error });
   }

@@ -26,8 +26,6 @@ export const announcedDocuments = defineCollection({
   schema: announcedDocumentSchema,
 });
 
-/** The log that holds the store's metadata. */
-export const STORAGE_LOG = "storage";
 export const MESH_LOG = "mesh";
 
 export function nodeLog(node: NodeId, guid: string): string {

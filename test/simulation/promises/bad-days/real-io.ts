@@ -23,9 +23,10 @@ const SOCKET_TURNS = 4;
 
 const isUsingFiles = watchFileWork();
 
-const { ClassicLevel } = createRequire(new URL("../../../../packages/core/document/", import.meta.url))(
-  "classic-level",
-) as { ClassicLevel: { prototype: object } };
+type Classes<Name extends string> = Record<Name, { prototype: object }>;
+const requireInDocument = createRequire(new URL("../../../../packages/core/document/", import.meta.url));
+const { ClassicLevel } = requireInDocument("classic-level") as Classes<"ClassicLevel">;
+const { Iterator: LevelIterator } = requireInDocument("classic-level/iterator") as Classes<"Iterator">;
 
 /** Ties this process's real files, threads and sockets to a virtual clock. */
 export class RealIo {
@@ -42,7 +43,9 @@ export class RealIo {
     for (const name of ["sync", "datasync"]) this.#wrap(Object.getPrototypeOf(file), name, () => this.sync());
     const follow = (original: Method, args: unknown[]): Promise<unknown> => this.#follow(original(...args));
     for (const name of CIPHER_METHODS) this.#wrap(crypto.webcrypto.subtle, name, follow);
-    for (const name of ["_open", "_close"]) this.#wrap(ClassicLevel.prototype, name, follow);
+    for (const name of ["_open", "_close", "_get", "_getMany"])
+      this.#wrap(ClassicLevel.prototype, name, follow);
+    this.#wrap(LevelIterator.prototype, "_nextv", follow);
     this.#wrap(ClassicLevel.prototype, "_batch", async (original, [operations, options]) => {
       await this.sync();
       return follow(original, [operations, { ...(options as object), sync: false }]);

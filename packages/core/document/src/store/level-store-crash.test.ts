@@ -5,7 +5,7 @@ import { randomInteger, seededRandom } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { levelFile } from "../testing/level-files.ts";
-import { contentOf } from "../testing/store-contract.ts";
+import { contentOf, entryOf } from "../testing/text-entries.ts";
 import { levelStore } from "./level-store.ts";
 
 /** How a power cut or a bad card can damage LevelDB's own log. `SimulatedDisk` models this behaviour. */
@@ -27,7 +27,7 @@ beforeAll(async () => {
   await contentOf(store);
   for (let number = 0; number < WRITES; number++) {
     // Each write changes two logs, so that a partial write would show.
-    const entry = Buffer.from(`${number} ${"x".repeat((number * 37) % 300)}`);
+    const entry = entryOf(`${number} ${"x".repeat((number * 37) % 300)}`);
     await store.write([
       { kind: "append", log: "a", entry },
       { kind: "append", log: "b", entry },

@@ -5,7 +5,7 @@ import { type Random, randomInteger, seededRandom } from "@pi-controller/runtime
 import { MeshError } from "@pi-controller/schema";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { levelFile } from "../testing/level-files.ts";
-import { contentOf } from "../testing/store-contract.ts";
+import { contentOf, entryOf, textOfEntry } from "../testing/text-entries.ts";
 import { levelStore } from "./level-store.ts";
 import type { LogChange } from "./store.ts";
 
@@ -64,7 +64,7 @@ function randomChange(random: Random, number: number): LogChange {
   const length = randomInteger(random, chance > 0.98 ? 3 * BLOCK_BYTES : 3000);
   // No two entries are the same.
   const text = Array.from({ length: Math.ceil(length / 10) }, () => random.next().toString(36).slice(2, 12));
-  const entry = Buffer.from(`${number} ${text.join("")}`);
+  const entry = entryOf(`${number} ${text.join("")}`);
   return { kind: chance < 0.06 ? "replace" : "append", log, entry };
 }
 
@@ -74,7 +74,7 @@ function applied(content: Content, changes: readonly LogChange[]): Content {
     const { log, kind } = change;
     const before = kind === "append" ? (next[log] ?? []) : [];
     if (kind === "drop") delete next[log];
-    else next[log] = [...before, new TextDecoder().decode(change.entry)];
+    else next[log] = [...before, textOfEntry(change.entry)];
   }
   return next;
 }

@@ -4,8 +4,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClassicLevel } from "classic-level";
 import { afterEach, describe, expect, test } from "vitest";
-import { contentOf, describeStoreContract } from "../testing/store-contract.ts";
+import { keyEncoding } from "y-leveldb";
+import { describeStoreContract } from "../testing/store-contract.ts";
+import { contentOf, entryOf } from "../testing/text-entries.ts";
 import { levelStore } from "./level-store.ts";
+import type { Store } from "./store.ts";
+
+type Database = ClassicLevel<Buffer, Buffer>;
+
+const entry = entryOf("x".repeat(20));
+const updateKey = (log: string, clock: number) => keyEncoding.encode(["v1", log, "update", clock]);
+const metaKey = (name: string) => keyEncoding.encode(["v1", "storage", "meta", name]);
 
 const directories: string[] = [];
 async function newDirectory(): Promise<string> {
@@ -24,23 +33,21 @@ async function filledDirectory(): Promise<string> {
   await store.open();
   await contentOf(store);
   for (const log of ["a", "a", "a", "b"]) {
-    await store.write([{ kind: "append", log, entry: new Uint8Array(20) }]);
+    await store.write([{ kind: "append", log, entry }]);
   }
   await store.close();
   return directory;
 }
 
-async function withDatabase(
-  directory: string,
-  change: (database: ClassicLevel<string, Buffer>) => Promise<void>,
-): Promise<void> {
-  const database = new ClassicLevel<string, Buffer>(join(directory, "level"), { valueEncoding: "buffer" });
+async function withDatabase(directory: string, change: (database: Database) => Promise<void>): Promise<void> {
+  const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" };
+  const database: Database = new ClassicLevel(join(directory, "level"), encodings);
   await database.open();
   await change(database);
   await database.close();
 }
 
-async function openAndRead(directory: string): Promise<unknown> {
+async function openAndRead(directory: string): Promise<Record<string, readonly string[]>> {
   const store = levelStore({ directory });
   try {
     await store.open();
@@ -67,61 +74,51 @@ describe("LevelStore", () => {
   test("detects a corrupted entry", async () => {
     const directory = await filledDirectory();
     await withDatabase(directory, async (database) => {
-      const value = (await database.get("a!000000001")) as Buffer;
+      const value = (await database.get(updateKey("a", 1))) as Buffer;
       value[9] = 255;
-      await database.put("a!000000001", value);
+      await database.put(updateKey("a", 1), value);
     });
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
   test("detects a missing entry in the middle of a log", async () => {
     const directory = await filledDirectory();
-    await withDatabase(directory, (database) => database.del("a!000000001"));
+    await withDatabase(directory, (database) => database.del(updateKey("a", 1)));
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
-  test.each(["a!000000002", "b!000000000"])(
-    "detects that the last entry of a log (%s) is missing",
-    async (key) => {
-      const directory = await filledDirectory();
-      await withDatabase(directory, (database) => database.del(key));
-      await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
-    },
-  );
+  test.each([
+    ["the last entry of a log", updateKey("a", 2)],
+    ["the only entry of a log", updateKey("b", 0)],
+    ["the key that lists a log", keyEncoding.encode(["v1_sv", "b"])],
+    ["the digest", metaKey("digest")],
+  ])("detects that %s is missing", async (_what, key) => {
+    const directory = await filledDirectory();
+    await withDatabase(directory, (database) => database.del(key));
+    await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
+  });
+
+  test.each([
+    ["metadata", metaKey("state")],
+    ["a key", Buffer.concat([keyEncoding.encode(["v1_sv"]), Uint8Array.of(0, 0xff)])],
+  ])("reports %s that y-leveldb cannot decode as damage", async (_what, key) => {
+    const directory = await filledDirectory();
+    await withDatabase(directory, (database) => database.put(key, Buffer.of(0)));
+    await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
+  });
 
   test("detects a log that was rolled back to an earlier state", async () => {
     const directory = await filledDirectory();
-    const earlier = new Map<string, Buffer>();
-    await withDatabase(directory, async (database) => {
-      for await (const [key, value] of database.iterator()) if (key.startsWith("a!")) earlier.set(key, value);
-    });
     const store = levelStore({ directory });
     await store.open();
     await contentOf(store);
-    await store.write([{ kind: "replace", log: "a", entry: new Uint8Array(20) }]);
-    await store.write([{ kind: "append", log: "b", entry: new Uint8Array(20) }]);
+    await store.write([{ kind: "replace", log: "a", entry }]);
+    await store.write([{ kind: "append", log: "b", entry }]);
     await store.close();
     await withDatabase(directory, async (database) => {
-      await database.del("a!000000003");
-      for (const [key, value] of earlier) await database.put(key, value);
+      await database.del(updateKey("a", 3));
+      for (const clock of [0, 1, 2]) await database.put(updateKey("a", clock), Buffer.from(entry));
     });
-    await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
-  });
-
-  test("reads format 1, which has no digest, and upgrades it on the next write", async () => {
-    const directory = await filledDirectory();
-    const marker = join(directory, "format.json");
-    await withDatabase(directory, (database) => database.del("!"));
-    await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
-    await writeFile(marker, JSON.stringify({ format: 1 }));
-    const store = levelStore({ directory });
-    await store.open();
-    expect(Object.keys(await contentOf(store))).toEqual(["a", "b"]);
-    await store.write([{ kind: "append", log: "a", entry: new Uint8Array(20) }]);
-    await store.close();
-    expect(JSON.parse(await readFile(marker, "utf8"))).toEqual({ format: 3 });
-    expect(await openAndRead(directory)).toMatchObject({ a: { length: 4 }, b: { length: 1 } });
-    await withDatabase(directory, (database) => database.del("b!000000000"));
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
@@ -155,35 +152,60 @@ describe("LevelStore", () => {
     },
   );
 
-  test.each([
-    { fate: "found by the next process", goesOn: false, content: { a: { length: 2 }, b: { length: 1 } } },
-    { fate: "undone by the next write", goesOn: true, content: { a: { length: 1 }, c: { length: 1 } } },
-  ])("has a failed write that reached LevelDB $fate", async ({ goesOn, content }) => {
+  describe("after a failed write that reached LevelDB", () => {
+    /** The write has to create the marker file, and a folder is in its way. */
+    async function failedStore(directory: string): Promise<Store> {
+      const marker = join(directory, "format.json");
+      await rm(marker);
+      const store = levelStore({ directory });
+      await store.open();
+      await mkdir(marker);
+      const writing = store.write([
+        { kind: "replace", log: "a", entry },
+        { kind: "drop", log: "b" },
+        { kind: "append", log: "c", entry },
+      ]);
+      await expect(writing).rejects.toMatchObject({ code: "UNAVAILABLE" });
+      await rmdir(marker);
+      return store;
+    }
+
+    test.each<[string, (store: Store) => Promise<unknown> | undefined, Record<string, number>]>([
+      ["the next process finds all of it", () => undefined, { a: 1, c: 1 }],
+      ["a probe undoes it", (store) => store.probe?.(), { a: 3, b: 1 }],
+      ["a read undoes it", contentOf, { a: 3, b: 1 }],
+      [
+        "the next write undoes it",
+        (store) => store.write([{ kind: "append", log: "b", entry }]),
+        { a: 3, b: 2 },
+      ],
+    ])("%s", async (_claim, goOn, lengths) => {
+      const directory = await filledDirectory();
+      const store = await failedStore(directory);
+      await goOn(store);
+      await store.close();
+      const found = Object.entries(await openAndRead(directory));
+      expect(Object.fromEntries(found.map(([log, { length }]) => [log, length]))).toEqual(lengths);
+    });
+  });
+
+  test("rejects a whole write if y-leveldb fails on a part of it", async () => {
     const directory = await newDirectory();
-    const entry = new Uint8Array(20);
     const store = levelStore({ directory });
     await store.open();
-    await contentOf(store);
-    await store.write([{ kind: "append", log: "a", entry }]);
+    const writing = store.write([
+      { kind: "append", log: "a", entry },
+      { kind: "append", log: "b", entry: Uint8Array.of(1, 2, 3) },
+    ]);
+    await expect(writing).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    await store.write([{ kind: "append", log: "c", entry }]);
     await store.close();
-    // An earlier format makes the next write update the marker file, and that update is made to fail.
-    await writeFile(join(directory, "format.json"), JSON.stringify({ format: 1 }));
-    await mkdir(join(directory, "format.json.new"));
-    await store.open();
-    await contentOf(store);
-    const changes = ["a", "b"].map((log) => ({ kind: "append", log, entry }) as const);
-    await expect(store.write(changes)).rejects.toMatchObject({ code: "UNAVAILABLE" });
-    await rmdir(join(directory, "format.json.new"));
-    if (goesOn) await store.write([{ kind: "append", log: "c", entry }]);
-    await store.close();
-    const found = await openAndRead(directory);
-    expect(found).toMatchObject(content);
-    expect(Object.keys(found as object)).toEqual(Object.keys(content));
+    expect(Object.keys(await openAndRead(directory))).toEqual(["c"]);
   });
 
   test("rejects data that a newer version wrote", async () => {
     const directory = await filledDirectory();
-    await writeFile(join(directory, "format.json"), JSON.stringify({ format: 4 }));
+    await writeFile(join(directory, "format.json"), JSON.stringify({ format: 5 }));
     await expect(openAndRead(directory)).rejects.toMatchObject({
       code: "FAILED_PRECONDITION",
       message: expect.stringContaining("newer version"),

@@ -1,50 +1,37 @@
-import { mkdir, readdir, rename } from "node:fs/promises";
+import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { crc32 } from "node:zlib";
+import { errorCode } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { ClassicLevel } from "classic-level";
-import {
-  DIGEST_KEY,
-  decodeEntry,
-  digestWith,
-  encodeDigest,
-  encodeEntry,
-  entryKey,
-  FORMAT,
-  logDigest,
-  parseEntryKey,
-  readMarker,
-  writeMarker,
-} from "./level-format.ts";
-import type { LogChange, Store, StoredLog } from "./store.ts";
+import { getLevelUpdates, getLevelUpdatesKeys, LeveldbPersistence } from "y-leveldb";
+import { BatchedLevel } from "./batched-level.ts";
+import { checkDirectory, DATABASE, writeMarker } from "./level-directory.ts";
+import { damagedError, toMeshError } from "./level-errors.ts";
+import { type LogChange, STORAGE_LOG, type Store, type StoredLog } from "./store.ts";
 
-/** LevelDB keeps this much of the latest writes in memory, and replays them at a start. Its default is 4 MB. */
-const WRITE_BUFFER_BYTES = 1024 * 1024;
+/** Keys of y-leveldb's metadata, under the document name `STORAGE_LOG`. */
+const STATE = "state";
+const DIGEST = "digest";
 
-type Database = ClassicLevel<string, Buffer>;
-type Operation =
-  | { readonly type: "put"; readonly key: string; readonly value: Buffer }
-  | { readonly type: "del"; readonly key: string };
-
-/** A log's entry numbers, from `first` to `next` - 1. Empty if the log was dropped. */
-interface Extent {
-  readonly first: number;
-  readonly next: number;
-  /** Digest of the entries in this range. */
-  readonly digest: number;
-}
-
-/** How much is read in one trip to the thread pool. LevelDB's default of 16 KiB holds only two node documents. */
+/** How much is read in one trip to the thread pool. LevelDB's default is 16 KiB. */
 const READ_BYTES = 512 * 1024;
 
-const NOTHING: Extent = { first: 0, next: 0, digest: 0 };
+/** By log. */
+type Checksums = Map<string, number>;
 
-/** A raw LevelDB entry with its parsed key. */
-type Found = ReturnType<typeof parseEntryKey> & { readonly key: string; readonly value: Buffer };
-
-interface Reading {
-  readonly log: string;
-  readonly extent: Extent;
+/** The net effect of a write on one log. A log that is cleared and gets no entries is dropped. */
+interface NetChange {
+  readonly isCleared: boolean;
   readonly entries: Uint8Array[];
+}
+
+interface Opened {
+  readonly level: BatchedLevel;
+  readonly persistence: LeveldbPersistence;
+  hasMarker: boolean;
+  /** Undefined until the logs have been read. */
+  checksums?: Checksums;
 }
 
 export interface LevelStoreOptions extends Pick<Store, "localRefusal"> {
@@ -53,18 +40,11 @@ export interface LevelStoreOptions extends Pick<Store, "localRefusal"> {
 }
 
 /**
- * The LevelDB store.
+ * Stores each document's log with y-leveldb, under the log's name.
  *
- * A write only adds entries, even when it replaces a log. Obsolete entries are deleted with the next write.
- * So a failed write, which LevelDB may still replay from its own log on reopening, is undone by deleting its
- * entries.
- *
- * Each write also overwrites one record with a digest of the whole store. LevelDB skips up to 32 KiB of
- * damage in its log and carries on, which yields a state that never existed and so does not match the digest.
- * A lost log tail takes its digests with it and leaves a valid earlier state, as a power cut may.
- *
- * Uses classic-level directly: y-leveldb swallows transaction errors, so a locked database looks like an
- * empty document, and it was four times slower in our measurements.
+ * Each write also stores a digest of all logs. LevelDB does not verify its tables, and it skips up to 32 KiB of damage in its own
+ * log and carries on. Either yields a state that never existed, and so does not match the digest. A lost end of that log takes
+ * its digests with it and leaves a valid earlier state, as a power cut may.
  */
 export function levelStore(options: LevelStoreOptions): Store {
   return new LevelStore(options);
@@ -73,16 +53,7 @@ export function levelStore(options: LevelStoreOptions): Store {
 class LevelStore implements Store {
   readonly localRefusal: Error | undefined;
   readonly #directory: string;
-  readonly #extents = new Map<string, Extent>();
-  #database: Database | undefined;
-  /** The format recorded in the marker file. */
-  #format = 0;
-  /** Combined digest of all logs. */
-  #digest = 0;
-  /** Keys to delete with the next write. */
-  #obsolete: string[] = [];
-  /** Keys of failed writes. */
-  #refused: readonly string[] = [];
+  #opened: Opened | undefined;
 
   constructor(options: LevelStoreOptions) {
     this.#directory = options.directory;
@@ -90,74 +61,48 @@ class LevelStore implements Store {
   }
 
   async open(): Promise<void> {
+    const path = join(this.#directory, DATABASE);
     try {
       // LevelDB's files are world-readable, and they hold users' sealed keys.
-      await mkdir(this.#path, { recursive: true, mode: 0o700 });
-      this.#format = await readMarker(this.#directory);
-      await this.#checkFiles();
-      this.#database = await this.#openDatabase();
+      await mkdir(path, { recursive: true, mode: 0o700 });
+      const hasMarker = (await checkDirectory(this.#directory)) !== undefined;
+      const level = new BatchedLevel(path);
+      await level.open();
+      this.#opened = { level, persistence: persistenceOn(level), hasMarker };
     } catch (error) {
       throw toMeshError(error, this.#directory);
     }
   }
 
   async *read(): AsyncIterable<StoredLog> {
-    this.#forget();
-    let digest: Buffer | undefined;
-    try {
-      let reading: Reading | undefined;
-      const iterator = this.#openedDatabase().iterator({ fillCache: false, highWaterMarkBytes: READ_BYTES });
-      for await (const [key, value] of iterator) {
-        if (key === DIGEST_KEY) {
-          digest = value;
-          continue;
-        }
-        const { log, number } = parseEntryKey(key);
-        if (reading !== undefined && reading.log !== log) {
-          yield* this.#finish(reading);
-          reading = undefined;
-        }
-        reading = this.#readEntry(reading, { key, log, number, value });
-      }
-      if (reading !== undefined) yield* this.#finish(reading);
-    } catch (error) {
-      throw toMeshError(error, this.#directory);
+    for (const stored of await this.#use((opened) => this.#readChecked(opened))) {
+      yield stored;
+      // Loading a thousand documents in one turn would block the main thread.
+      await setImmediate();
     }
-    this.#checkDigest(digest);
   }
 
-  async write(changes: readonly LogChange[]): Promise<void> {
-    const extents = new Map<string, Extent>();
-    const obsolete: string[] = [];
-    const additions = changes.map((change) => this.#additionOf(change, extents, obsolete));
-    let digest = this.#digest;
-    for (const [log, { digest: now }] of extents) {
-      digest = digestWith(digest, { before: this.#extentOf(log).digest, now });
-    }
-    try {
-      await this.#reopen();
-      const deletions = this.#obsolete.map((key): Operation => ({ type: "del", key }));
-      await this.#openedDatabase().batch<string, Buffer>(
-        [...deletions, ...additions, digestOperation(digest)],
-        { sync: true },
-      );
-      if (this.#format !== FORMAT) await writeMarker(this.#directory);
-      this.#format = FORMAT;
-    } catch (error) {
-      this.#refused = [...new Set([...this.#refused, ...additions.map(({ key }) => key)])];
-      throw toMeshError(error, this.#directory);
-    }
-    this.#obsolete = obsolete;
-    this.#digest = digest;
-    for (const [log, extent] of extents) this.#extents.set(log, extent);
+  write(changes: readonly LogChange[]): Promise<void> {
+    return this.#use(async (opened) => {
+      const checksums = new Map(opened.checksums ?? checksumsOf(await this.#readChecked(opened)));
+      const collect = async () => {
+        for (const [log, change] of netChanges(changes)) {
+          // Clearing a new log would cost a trip to the thread pool for nothing.
+          await writeLog(opened, log, { ...change, isCleared: change.isCleared && checksums.has(log) });
+          noteChange(checksums, log, change);
+        }
+        await opened.persistence.setMeta(STORAGE_LOG, DIGEST, digestOf(checksums));
+      };
+      await opened.level.transact(collect, async () => {
+        if (!opened.hasMarker) await writeMarker(this.#directory);
+      });
+      opened.hasMarker = true;
+      opened.checksums = checksums;
+    });
   }
 
-  async probe(): Promise<void> {
-    try {
-      await this.#reopen();
-    } catch (error) {
-      throw toMeshError(error, this.#directory);
-    }
+  probe(): Promise<void> {
+    return this.#use(({ level }) => level.rollBack());
   }
 
   async setAside(suffix: string): Promise<string> {
@@ -168,177 +113,99 @@ class LevelStore implements Store {
     } catch (error) {
       throw toMeshError(error, this.#directory);
     }
-    this.#forget();
-    this.#refused = [];
     await this.open();
     return target;
   }
 
   async close(): Promise<void> {
-    const database = this.#database;
-    this.#database = undefined;
-    await database?.close();
+    const opened = this.#opened;
+    this.#opened = undefined;
+    await opened?.persistence.destroy();
   }
 
-  get #path(): string {
-    return join(this.#directory, "level");
+  async #use<Result>(work: (opened: Opened) => Promise<Result>): Promise<Result> {
+    if (this.#opened === undefined) throw new MeshError("UNAVAILABLE", "The store is not open");
+    try {
+      return await work(this.#opened);
+    } catch (error) {
+      throw toMeshError(error, this.#directory);
+    }
   }
 
-  #openedDatabase(): Database {
-    if (this.#database === undefined) throw new MeshError("UNAVAILABLE", "The store is not open");
-    return this.#database;
-  }
-
-  async #openDatabase(): Promise<Database> {
-    const database: Database = new ClassicLevel(this.#path, {
-      keyEncoding: "utf8",
-      valueEncoding: "buffer",
-      writeBufferSize: WRITE_BUFFER_BYTES,
+  /** Checks all logs before returning any, so that Yjs never decodes damaged bytes. */
+  async #readChecked(opened: Opened): Promise<readonly StoredLog[]> {
+    await opened.level.rollBack();
+    const { logs, digest } = await readLogs(opened).catch((error: unknown) => {
+      // Errors of the disk have a code, and those of y-leveldb's decoders have none.
+      throw errorCode(error) === undefined ? damagedError(this.#directory, error) : error;
     });
-    await database.open();
-    return database;
-  }
-
-  #forget(): void {
-    this.#extents.clear();
-    this.#obsolete = [];
-    this.#digest = 0;
-  }
-
-  #extentOf(log: string): Extent {
-    return this.#extents.get(log) ?? NOTHING;
-  }
-
-  #readEntry(reading: Reading | undefined, { key, log, number, value }: Found): Reading {
-    const { kind, entry } = decodeEntry(key, value);
-    const next = number + 1;
-    const digest = logDigest(reading?.extent.digest ?? 0, value);
-    if (reading === undefined && kind === "append" && number > 0) {
-      throw new MeshError(
-        "DATA_LOSS",
-        `The database in ${this.#directory} is missing the first entries of ${log}`,
-      );
-    }
-    if (reading === undefined || kind !== "append") {
-      if (reading !== undefined) this.#obsolete.push(...keysOf(log, reading.extent));
-      if (kind !== "drop") return { log, extent: { first: number, next, digest }, entries: [entry] };
-      this.#obsolete.push(key);
-      return { log, extent: { first: next, next, digest }, entries: [] };
-    }
-    if (number !== reading.extent.next) {
-      throw new MeshError("DATA_LOSS", `The database in ${this.#directory} is missing entries of ${log}`);
-    }
-    reading.entries.push(entry);
-    return { log, extent: { first: reading.extent.first, next, digest }, entries: reading.entries };
-  }
-
-  *#finish({ log, extent, entries }: Reading): Generator<StoredLog> {
-    this.#extents.set(log, extent);
-    this.#digest = digestWith(this.#digest, { before: 0, now: extent.digest });
-    if (entries.length > 0) yield { log, entries };
-  }
-
-  /**
-   * @param stored the digest left by the latest write
-   * @throws MeshError DATA_LOSS
-   */
-  #checkDigest(stored: Buffer | undefined): void {
-    const isEmpty = this.#extents.size === 0;
-    if (stored === undefined) {
-      if (this.#format === (isEmpty ? 0 : 1)) return;
-    } else if (stored.equals(encodeDigest(this.#digest))) return;
-    const lost = isEmpty ? "everything" : "some of its earlier writes";
-    throw new MeshError("DATA_LOSS", `The database in ${this.#directory} has lost ${lost}`);
-  }
-
-  /**
-   * @param extents the extents as changed by this write so far
-   * @param obsolete collects the keys that this write makes obsolete
-   */
-  #additionOf(change: LogChange, extents: Map<string, Extent>, obsolete: string[]) {
-    const { log, kind } = change;
-    const before = extents.get(log) ?? this.#extentOf(log);
-    const { first, next } = before;
-    const key = entryKey(log, next);
-    if (kind !== "append") obsolete.push(...keysOf(log, before));
-    if (kind === "drop") obsolete.push(key);
-    const entry = kind === "drop" ? new Uint8Array() : change.entry;
-    // A log must start with entry 0 or with a replacement. Anything else is read as data loss.
-    const stored = kind === "append" && first === next && next > 0 ? "replace" : kind;
-    const value = encodeEntry(key, stored, entry);
-    extents.set(log, {
-      first: kind === "append" ? first : kind === "replace" ? next : next + 1,
-      next: next + 1,
-      digest: logDigest(before.digest, value),
-    });
-    return { type: "put", key, value } as const;
-  }
-
-  /** After a failed write, LevelDB rejects all writes until it is reopened. */
-  async #reopen(): Promise<void> {
-    if (this.#refused.length === 0) return;
-    await this.close();
-    this.#database = await this.#openDatabase();
-    const leftovers = this.#refused.map((key): Operation => ({ type: "del", key }));
-    await this.#database.batch([...leftovers, digestOperation(this.#digest)], { sync: true });
-    this.#refused = [];
-  }
-
-  /** If only the CURRENT file is missing, LevelDB creates a new database and deletes the old files. */
-  async #checkFiles(): Promise<void> {
-    const files = await readdir(this.#path);
-    if (!files.includes("CURRENT") && files.some((file) => /\.(ldb|sst|log)$/.test(file))) {
-      throw new MeshError("DATA_LOSS", `The database in ${this.#directory} is missing its CURRENT file`);
-    }
+    const checksums = checksumsOf(logs);
+    if (digest !== digestOf(checksums) && !(await isNew(opened))) throw damagedError(this.#directory);
+    opened.checksums = checksums;
+    return logs;
   }
 }
 
-function digestOperation(digest: number): Operation {
-  return { type: "put", key: DIGEST_KEY, value: encodeDigest(digest) };
+function persistenceOn(level: BatchedLevel): LeveldbPersistence {
+  // y-leveldb calls this with `new`, which yields the object that a function returns.
+  function Level(): BatchedLevel {
+    return level;
+  }
+  return new LeveldbPersistence(level.location, { Level });
 }
 
-function keysOf(log: string, { first, next }: Extent): string[] {
-  return Array.from({ length: next - first }, (_, index) => entryKey(log, first + index));
+async function isNew({ level, hasMarker }: Opened): Promise<boolean> {
+  return !hasMarker && (await level.values({ limit: 1 }).all()).length === 0;
 }
 
-/** LevelDB maps its tables into memory, and reports EINVAL for one that is empty or shorter than it should be. */
-const UNREADABLE_TABLE = /\.(ldb|sst): Invalid argument/;
-
-/** Maps LevelDB and file system errors to the error codes of the `Store` port. */
-function toMeshError(error: unknown, directory: string): MeshError {
-  if (error instanceof MeshError) return error;
-  const texts = causes(error);
-  const has = (...parts: readonly string[]) =>
-    parts.some((part) => texts.some((text) => text.includes(part)));
-  const options = { cause: error };
-  if (has("LEVEL_LOCKED")) {
-    return new MeshError(
-      "FAILED_PRECONDITION",
-      `Another peer is using ${directory}: stop it, or choose another data directory`,
-      options,
-    );
+async function readLogs({ level, persistence }: Opened): Promise<{ logs: StoredLog[]; digest: unknown }> {
+  const logs: StoredLog[] = [];
+  // Not `getYDoc`, which compacts a long log, and so writes.
+  for (const log of await persistence.getAllDocNames()) {
+    const entries = await getLevelUpdates(level, log, { fillCache: false, highWaterMarkBytes: READ_BYTES });
+    logs.push({ log, entries });
   }
-  if (has("No space left on device", "ENOSPC", "Disk quota exceeded", "EDQUOT", "File too large")) {
-    return new MeshError("RESOURCE_EXHAUSTED", `The disk that holds ${directory} is full`, {
-      ...options,
-      manual: "guides/disks#full-or-read-only",
-      reason: "DISK_FULL",
-    });
-  }
-  const isCorrupt = has("LEVEL_CORRUPTION", "Corruption", "checksum mismatch");
-  const isFileMissing = has("CURRENT", "No such file or directory");
-  if (isCorrupt || isFileMissing || texts.some((text) => UNREADABLE_TABLE.test(text))) {
-    return new MeshError("DATA_LOSS", `The database in ${directory} is damaged`, options);
-  }
-  const reason = texts.at(-1) ?? "unknown";
-  return new MeshError("UNAVAILABLE", `Cannot use the database in ${directory}: ${reason}`, options);
+  const state: unknown = await persistence.getMeta(STORAGE_LOG, STATE);
+  if (state instanceof Uint8Array) logs.push({ log: STORAGE_LOG, entries: [state] });
+  return { logs, digest: await persistence.getMeta(STORAGE_LOG, DIGEST) };
 }
 
-function causes(error: unknown): readonly string[] {
-  const texts: string[] = [];
-  for (let current = error; current instanceof Error; current = current.cause) {
-    if ("code" in current && typeof current.code === "string") texts.push(current.code);
-    texts.push(current.message);
+/** Call it once for each log of a transaction, because y-leveldb does not see what the transaction has collected. */
+async function writeLog({ level, persistence }: Opened, log: string, change: NetChange): Promise<void> {
+  const [first] = change.entries;
+  if (first === undefined) return persistence.clearDocument(log);
+  if (log === STORAGE_LOG) return persistence.setMeta(log, STATE, first);
+  // `clearDocument` would also delete the key that lists the document, which y-leveldb writes only for a new one.
+  if (change.isCleared) for (const key of await getLevelUpdatesKeys(level, log)) await level.del(key);
+  await persistence.storeUpdates(log, change.entries);
+}
+
+function netChanges(changes: readonly LogChange[]): ReadonlyMap<string, NetChange> {
+  const net = new Map<string, NetChange>();
+  for (const change of changes) {
+    const isCleared = change.kind !== "append";
+    const sum = (isCleared ? undefined : net.get(change.log)) ?? { isCleared, entries: [] };
+    if (change.kind !== "drop") sum.entries.push(change.entry);
+    net.set(change.log, sum);
   }
-  return texts;
+  return net;
+}
+
+function checksumsOf(logs: readonly StoredLog[]): Checksums {
+  return new Map(logs.map(({ log, entries }) => [log, extendChecksum(crc32(log), entries)]));
+}
+
+function noteChange(checksums: Checksums, log: string, { isCleared, entries }: NetChange): void {
+  const before = (isCleared ? undefined : checksums.get(log)) ?? crc32(log);
+  if (entries.length === 0) checksums.delete(log);
+  else checksums.set(log, extendChecksum(before, entries));
+}
+
+function extendChecksum(checksum: number, entries: readonly Uint8Array[]): number {
+  return entries.reduce((sum, entry) => crc32(entry, sum), checksum);
+}
+
+/** A sum, so that the order of the logs does not matter. */
+function digestOf(checksums: Checksums): number {
+  return [...checksums.values()].reduce((sum, checksum) => (sum + checksum) >>> 0, 0);
 }

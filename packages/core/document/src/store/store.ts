@@ -1,5 +1,8 @@
+/** The log that holds the store's metadata. It has one entry of any bytes, and is only ever replaced. */
+export const STORAGE_LOG = "storage";
+
 /**
- * One change to what is stored. A log is a list of entries under a name; entries are opaque bytes.
+ * One change to what is stored. A log is the list of a document's Yjs updates, under a name.
  * `replace` makes `entry` the only one of its log.
  */
 export type LogChange =

@@ -4,9 +4,10 @@ import { describe, expect, test } from "vitest";
 import type { LogChange } from "../store/store.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 import { SimulatedStore } from "./simulated-store.ts";
-import { contentOf, describeStoreContract } from "./store-contract.ts";
+import { describeStoreContract } from "./store-contract.ts";
+import { contentOf, entryOf } from "./text-entries.ts";
 
-const append = (log: string, text: string): LogChange => ({ kind: "append", log, entry: Buffer.from(text) });
+const append = (log: string, text: string): LogChange => ({ kind: "append", log, entry: entryOf(text) });
 
 function newDisk(seed = 1): { clock: VirtualClock; disk: SimulatedDisk } {
   const clock = new VirtualClock();

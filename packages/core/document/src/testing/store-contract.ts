@@ -1,19 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { LogChange, Store } from "../store/store.ts";
+import { type LogChange, STORAGE_LOG, type Store } from "../store/store.ts";
+import { contentOf, entryOf } from "./text-entries.ts";
 
-const bytes = (text: string) => new TextEncoder().encode(text);
-const append = (log: string, text: string): LogChange => ({ kind: "append", log, entry: bytes(text) });
-const replace = (log: string, text: string): LogChange => ({ kind: "replace", log, entry: bytes(text) });
+const append = (log: string, text: string): LogChange => ({ kind: "append", log, entry: entryOf(text) });
+const replace = (log: string, text: string): LogChange => ({ kind: "replace", log, entry: entryOf(text) });
 const drop = (log: string): LogChange => ({ kind: "drop", log });
-
-/** Everything that a store holds, as text. */
-export async function contentOf(store: Store): Promise<Record<string, readonly string[]>> {
-  const logs: Record<string, readonly string[]> = {};
-  for await (const { log, entries } of store.read()) {
-    logs[log] = entries.map((entry) => new TextDecoder().decode(entry));
-  }
-  return logs;
-}
 
 /** The contract tests for every `Store` adapter. `make` creates a new disk, and `next` a store on it. */
 export function describeStoreContract(name: string, make: () => Promise<{ next(): Store }>): void {
@@ -60,6 +51,36 @@ export function describeStoreContract(name: string, make: () => Promise<{ next()
       await store.write([append("b", "new"), replace("c", "only")]);
       expect(await contentOf(store)).toEqual({ a: ["snapshot", "2"], b: ["new"], c: ["only"] });
       await store.close();
+    });
+
+    test("applies several changes to one log in their order", async () => {
+      const store = (await make()).next();
+      await store.open();
+      await store.write([append("a", "1"), append("b", "1")]);
+      await store.write([
+        append("a", "2"),
+        drop("a"),
+        append("a", "3"),
+        append("b", "2"),
+        drop("b"),
+        drop("c"),
+      ]);
+      expect(await contentOf(store)).toEqual({ a: ["3"] });
+      await store.close();
+    });
+
+    test("keeps the latest metadata, which is no Yjs update, beside the documents", async () => {
+      const disk = await make();
+      for (const state of ["{}", '{"later":true}']) {
+        const store = disk.next();
+        await store.open();
+        await store.write([
+          { kind: "replace", log: STORAGE_LOG, entry: Buffer.from(state) },
+          replace("a", "1"),
+        ]);
+        expect(await contentOf(store)).toEqual({ a: ["1"], [STORAGE_LOG]: [state] });
+        await store.close();
+      }
     });
 
     test("rejects a second store on the same disk until the first has closed", async () => {

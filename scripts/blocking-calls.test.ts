@@ -6,23 +6,21 @@ import { expect, it } from "vitest";
 import { ALLOWED_CALLS, OTHER_PROGRAMS } from "./blocking-calls.ts";
 import { repositoryRoot } from "./processes.ts";
 
-const SOURCES = [
-  "{packages/*,packages/*/*,peer}/src/**/*.ts",
-  "scripts/{chunk-loader,code-cache,peer-entry}.ts",
-];
+const SOURCES = ["{packages/*,packages/*/*,peer}/src/**/*.ts", "scripts/peer-entry.ts"];
 const TEST_CODE = /\.(test|fixture)\.ts$|\/testing\/|contract-suite/;
 
 /** Looking a path up is left out: the kernel answers from its cache of directory entries. */
 const BLOCKING_FUNCTIONS = ["node:fs", "node:child_process"]
   .flatMap((module) => Object.keys(process.getBuiltinModule(module) ?? {}))
   .filter((name) => name.endsWith("Sync") && !/^(access|close|exists|[fl]?stat)Sync$/.test(name));
-const BLOCKING_HELPERS = ["loadScript", "makeDirectory", "readLimitedFileSync"];
+const BLOCKING_HELPERS = ["makeDirectory", "readLimitedFileSync"];
 
 /** Names are matched wherever they appear, which also finds a renamed import. */
 const BLOCKING = new RegExp(
   [
     String.raw`\b(${BLOCKING_FUNCTIONS.join("|")})\b`,
     String.raw`(?<![.#]|async )\b(${BLOCKING_HELPERS.join("|")})(?=\(.*\)[^:])`,
+    String.raw`\bflushCompileCache\b`,
     String.raw`\bDatabaseSync(?=\)?\(| as )`,
     String.raw`PRAGMA (synchronous|wal_\w+)( = \w+)?`,
     // These bypass `syncFile`, and so could occupy the whole thread pool.

@@ -42,14 +42,14 @@ export const ALLOWED_CALLS: Readonly<Record<string, Readonly<Record<string, read
     "peer/src/machine/machine-time.ts": ["readFileSync"],
   },
   "Only while the peer starts or exits": {
+    "packages/core/runtime/src/compile-cache.ts": ["mkdirSync", "realpathSync"],
     "peer/src/log-output.ts": ["writeSync"],
     "peer/src/member/authentication.ts": ["readLimitedFileSync"],
     "peer/src/member/user-socket.ts": ["readFileSync"],
     "peer/src/storage/become-owner.ts": ["execFileSync"],
     "peer/src/storage/data-directory.ts": ["makeDirectory"],
     "peer/src/version.ts": ["readFileSync"],
-    "scripts/code-cache.ts": ["loadScript", "mkdirSync"],
-    "scripts/peer-entry.ts": ["loadScript"],
+    "scripts/peer-entry.ts": ["flushCompileCache"],
   },
   "Creates a directory once in a node's life": {
     "packages/core/feature/src/state/disk.ts": ["makeDirectory"],
@@ -60,13 +60,6 @@ export const ALLOWED_CALLS: Readonly<Record<string, Readonly<Record<string, read
     "peer/src/machine/time-zone.ts": ["readlinkSync"],
   },
   "A blocking helper, whose callers are checked": {
-    "packages/core/runtime/src/cached-script.ts": [
-      "openSync",
-      "readFileSync",
-      "renameSync",
-      "rmSync",
-      "writeFileSync",
-    ],
     "packages/core/runtime/src/files.ts": ["makeDirectory", "mkdirSync"],
     "packages/core/runtime/src/limited-read.ts": ["openSync", "readSync"],
   },

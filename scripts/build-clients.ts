@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 import { buildCliPackage } from "./build-cli.ts";
 import { buildIfChanged } from "./build-if-changed.ts";
 import { buildSdkPackage } from "./build-sdk.ts";
+import { BUNDLER_SOURCES } from "./bundle.ts";
 import { setPublicModes } from "./files.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { repositoryRoot } from "./processes.ts";
@@ -16,8 +17,8 @@ export const clientsDirectory = join(repositoryRoot, "node_modules", ".cache", "
 export const CLIENT_SOURCES: readonly string[] = [
   "packages/{*,*/*}/src/**/*",
   "packages/{*,*/*}/package.json",
-  "scripts/{build-cli,build-clients,build-sdk,bundle-plugins,check-bundle,deferred-schemas,npm-package}.ts",
-  "scripts/{cli-package/*,package/components}.ts",
+  "scripts/{build-cli,build-clients,build-sdk,npm-package,package/components,peer-bundle}.ts",
+  BUNDLER_SOURCES,
   "{package.json,pnpm-lock.yaml,tsconfig.base.json}",
 ];
 

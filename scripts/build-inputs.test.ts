@@ -14,7 +14,7 @@ const UI = [
   "ui/src/offline/worker/worker.ts",
 ];
 const MANUAL = ["manual/src/build.ts"];
-const DEMO_PEER = ["peer-loader", "peer-program", "preparation"].map((name) => `scripts/demo/${name}.ts`);
+const DEMO_PEER = ["peer-entry", "peer-program", "preparation"].map((name) => `scripts/demo/${name}.ts`);
 const PROGRAMS = [
   "scripts/start.ts",
   "scripts/build-clients.ts",

@@ -2,7 +2,6 @@
 import {
   cpSync,
   globSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -10,26 +9,25 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join, relative } from "node:path";
-import { build, type Metafile, stop as stopEsbuild } from "esbuild";
+import { join } from "node:path";
+import { type Metafile, stop as stopEsbuild } from "esbuild";
 import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
 import { buildIfChanged, builtFrom } from "./build-if-changed.ts";
 import { buildOpenApi, OPENAPI_SOURCES, openApiDirectory } from "./build-openapi.ts";
 import { buildUi, checkBrowsers, manualDirectory, uiDirectory } from "./build-ui.ts";
+import { BUNDLER_SOURCES, bundle, sourcesIn } from "./bundle.ts";
 import { copyAddons } from "./bundle-addons.ts";
-import { builtinsWhenUsed } from "./bundle-plugins.ts";
-import { type ChunkScript, chunkScripts, type Layer, layerOf } from "./chunk-scripts.ts";
 import { refuseNamesOfCommonJs } from "./common-js-imports.ts";
 import { fingerprintOf } from "./fingerprint.ts";
-import { buildCompanions, OPTIONS, peerOptions } from "./peer-bundle.ts";
+import { buildCompanions, peerOptions } from "./peer-bundle.ts";
 import { bundleDirectory, repositoryRoot } from "./processes.ts";
 import { reserve } from "./reservation.ts";
 
 /** Entries of dist/ other than the program: packages, build metadata, and data of peers and tests. */
 const besideProgram: ReadonlySet<string> = new Set([
   "packages",
-  "meta.json",
+  "bundled.json",
   ".sources",
   "compile-cache",
   "test-meshes",
@@ -74,12 +72,6 @@ export ${assignments.join(" ")}
 exec "\${NODE:-node}" ${runtimeFlags.join(" ")} "$here/peer.mjs" "$@"
 `;
 
-/** Comes first in dist/peer.mjs, before any code that an older Node lacks. */
-const NODE_CHECK = `if (Number(process.versions.node.split(".")[0]) < 26) {
-  console.error("Pi-Controller needs Node 26 or later; this is " + process.version + ". Choose another one with NODE=...");
-  process.exit(1);
-}`;
-
 /** The bundle's sources. */
 export const PEER_SOURCES: readonly string[] = [
   "packages/{*,*/*}/src/**/*",
@@ -87,11 +79,9 @@ export const PEER_SOURCES: readonly string[] = [
   "{peer,ui}/src/**/*",
   "ui/public/**/*",
   "ui/*.{ts,html,json}",
-  "scripts/{build,build-cli,build-helper,common-js-imports,bundle-addons,bundle-plugins,deferred-schemas}.ts",
-  "scripts/{check-bundle,chunk-loader,chunk-scripts,code-cache,module-as-function,peer-entry}.ts",
-  "scripts/{build-ui,peer-bundle,precompress}.ts",
-  "scripts/root-{actions-plugin,entry,loader}.ts",
-  "scripts/cli-package/*.ts",
+  "scripts/{build,build-cli,build-helper,build-ui,bundle-addons,common-js-imports,precompress}.ts",
+  "scripts/{peer-bundle,peer-entry,root-entry}.ts",
+  BUNDLER_SOURCES,
   ...OPENAPI_SOURCES,
   "{package.json,pnpm-lock.yaml,tsconfig.base.json}",
 ];
@@ -101,22 +91,6 @@ const COMPILED_ADDONS = "packages/core/hardware/node_modules/{i2c-bus,spi-device
 
 /** A soft limit, for a Pi with 1 GB. esbuild needs about this much, so a lower one only costs CPU time. */
 const ESBUILD_MEMORY_LIMIT = "550MiB";
-
-const MAIN = "peer/src/main.ts";
-
-/** The files that a member loads at its start. There are several so that other commands and stages load less. */
-const LAYERS: Readonly<Record<string, Layer>> = {
-  settings: { atStart: [MAIN], others: ["peer/src/status/print-status.ts"] },
-  base: { atStart: ["peer/src/log.ts"], others: ["peer/src/machine/run-board-plugin.ts"] },
-  node: {
-    atStart: ["peer/src/create-peer.ts"],
-    others: ["peer/src/unclaimed/stage.ts", "peer/src/doctor/run-doctor.ts"],
-  },
-  member: {
-    atStart: ["peer/src/member/stage.ts", "packages/core/mesh/src/libp2p/gossip-services.ts"],
-    others: [],
-  },
-};
 
 /** Makes dist/peer.mjs and dist/pictl.mjs with their launchers, and dist/ui, unless they are there for these sources. */
 export async function buildPeer(): Promise<void> {
@@ -147,16 +121,15 @@ async function buildPrograms(): Promise<void> {
   // It needs 300 MB, so it runs while nothing else holds memory.
   await stopEsbuild();
   await buildOpenApi();
-  await buildChunks();
-  await buildCompanions(bundleDirectory);
+  const sources = sourcesIn(await buildChunks(), await buildCompanions(bundleDirectory));
   warnOfWideSources();
   writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
   symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
   cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
   cpSync(join(openApiDirectory, "v2.json"), join(bundleDirectory, "openapi", "v2.json"));
   copyAddons(bundleDirectory, repositoryRoot);
-  await buildHelper(bundleDirectory);
-  await buildCli(bundleDirectory);
+  sources.push(...sourcesIn(await buildHelper(bundleDirectory), await buildCli(bundleDirectory)));
+  writeFileSync(join(bundleDirectory, "bundled.json"), JSON.stringify([...new Set(sources)]));
   await stopEsbuild();
 }
 
@@ -174,48 +147,19 @@ async function withLittleMemory<Result>(runBuild: () => Promise<Result>): Promis
   }
 }
 
-/** Makes the peer's scripts, dist/peer.mjs, which runs them, and dist/meta.json, which says what they contain. */
-async function buildChunks(): Promise<void> {
-  const { metafile, outputFiles } = await withLittleMemory(() =>
-    build({
-      ...OPTIONS,
-      entryPoints: { program: join(repositoryRoot, MAIN) },
+/** Makes dist/peer.mjs, and a chunk for each part that is loaded by `import()`. */
+async function buildChunks(): Promise<Metafile> {
+  const metafile = await withLittleMemory(() =>
+    bundle({
+      ...peerOptions(),
+      entryPoints: { peer: "scripts/peer-entry.ts" },
       outdir: bundleDirectory,
       splitting: true,
       chunkNames: "chunks/[name]-[hash]",
-      ...peerOptions(bundleDirectory),
-      metafile: true,
-      write: false,
     }),
   );
   refuseNamesOfCommonJs(metafile);
-  const modules = new Map(outputFiles.map(({ path, text }) => [relative(repositoryRoot, path), text]));
-  const read = (output: string) => modules.get(output) ?? "";
-  const scripts = chunkScripts(metafile.outputs, { main: MAIN, layers: LAYERS, read });
-  for (const { code, file } of scripts) {
-    mkdirSync(dirname(join(repositoryRoot, file)), { recursive: true });
-    writeFileSync(join(repositoryRoot, file), code);
-  }
-  writeFileSync(join(bundleDirectory, "meta.json"), JSON.stringify(withLayers(metafile, scripts)));
-  await build({
-    ...OPTIONS,
-    entryPoints: [join(import.meta.dirname, "peer-entry.ts")],
-    outfile: join(bundleDirectory, "peer.mjs"),
-    banner: { js: NODE_CHECK },
-    plugins: [builtinsWhenUsed],
-    define: {
-      PI_CONTROLLER_LAYER_OF: JSON.stringify(layerOf(scripts, relative(repositoryRoot, bundleDirectory))),
-    },
-  });
-}
-
-/** Replaces the metafile's outputs with the scripts that contain them. */
-function withLayers({ inputs, outputs }: Metafile, scripts: readonly ChunkScript[]): Metafile {
-  const described = scripts.map(({ chunks, code, file }) => {
-    const contents = chunks.flatMap((chunk) => Object.entries(outputs[chunk]?.inputs ?? {}));
-    return [file, { bytes: code.length, imports: [], exports: [], inputs: Object.fromEntries(contents) }];
-  });
-  return { inputs, outputs: Object.fromEntries(described) };
+  return metafile;
 }
 
 /**
@@ -223,7 +167,7 @@ function withLayers({ inputs, outputs }: Metafile, scripts: readonly ChunkScript
  * esbuild escapes such characters, except in regular expressions.
  */
 function warnOfWideSources(): void {
-  for (const file of globSync(["*.{js,mjs}", "chunks/*.js"], { cwd: bundleDirectory })) {
+  for (const file of globSync(["*.mjs", "chunks/*.mjs"], { cwd: bundleDirectory })) {
     const wide = /[^\0-\u00ff]/.exec(readFileSync(join(bundleDirectory, file), "utf8"));
     if (wide === null) continue;
     const near = wide.input.slice(Math.max(0, wide.index - 40), wide.index + 10);

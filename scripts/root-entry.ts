@@ -1,7 +1,9 @@
-// The source of helper.mjs and apps.mjs: each runs the script of the same name beside it.
-import { runRootScript } from "./root-loader.ts";
+// The source of helper.mjs and apps.mjs: each runs NAME-program.mjs with Node's compile cache.
+import { existsSync } from "node:fs";
+import { useCompileCache } from "../packages/core/runtime/src/compile-cache.ts";
 
 /** The helper's unit creates it. It is in RAM, so it needs no writable disk, and nothing in it survives a power cut. */
 const CACHE_DIRECTORY = "/run/pi-controller-code";
 
-await runRootScript(import.meta.filename.replace(/\.mjs$/, ".js"), CACHE_DIRECTORY);
+if (existsSync(CACHE_DIRECTORY)) useCompileCache(CACHE_DIRECTORY);
+await import(import.meta.url.replace(/\.mjs$/, "-program.mjs"));

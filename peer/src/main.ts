@@ -83,9 +83,9 @@ async function goBack(args: readonly string[]): Promise<void> {
   }
 }
 
-/** The directory of the web UI: next to the bundle, or in the repository. The API checks whether it exists. */
+/** The directory of the web UI: next to the bundle's folder of chunks, or in the repository. The API checks whether it exists. */
 function builtUi(): string {
-  const beside = fileURLToPath(new URL("ui", import.meta.url));
+  const beside = fileURLToPath(new URL("../ui", import.meta.url));
   return existsSync(beside) ? beside : fileURLToPath(new URL("../../ui/dist", import.meta.url));
 }
 

@@ -2,12 +2,12 @@
 import { symlinkSync } from "node:fs";
 import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
-import { build, stop } from "esbuild";
+import { stop } from "esbuild";
 import { buildIfChanged } from "../build-if-changed.ts";
 import { buildManual, buildUncompressedUi } from "../build-ui.ts";
-import { checkInitializers } from "../check-bundle.ts";
+import { BUNDLER_SOURCES, bundle } from "../bundle.ts";
 import { fingerprintOf } from "../fingerprint.ts";
-import { buildCompanions, OPTIONS, peerOptions } from "../peer-bundle.ts";
+import { buildCompanions, peerOptions } from "../peer-bundle.ts";
 import { repositoryRoot } from "../processes.ts";
 import type * as Preparation from "./preparation.ts";
 
@@ -20,7 +20,8 @@ export const DEMO_SOURCES: readonly string[] = [
   "{peer,packages/*,packages/*/*}/src/**/*",
   "{peer,packages/*,packages/*/*}/package.json",
   "scripts/demo/*.ts",
-  "scripts/{bundle-plugins,deferred-schemas,mesh-setup,peer-bundle}.ts",
+  "scripts/{mesh-setup,peer-bundle}.ts",
+  BUNDLER_SOURCES,
   "test/k3s/simulated-machine.ts",
   "{package.json,pnpm-lock.yaml,tsconfig.base.json}",
 ];
@@ -34,7 +35,7 @@ export async function buildDemo(): Promise<void> {
       what: "the peer",
       directory,
       sources: () => fingerprintOf(DEMO_SOURCES),
-      build: bundle,
+      build: bundlePeer,
     }),
   ]);
 }
@@ -44,27 +45,15 @@ export function loadPreparation(): Promise<typeof Preparation> {
   return import(pathToFileURL(join(directory, "chunks", "preparation.mjs")).href);
 }
 
-async function bundle(): Promise<void> {
-  const options = { ...OPTIONS, ...peerOptions(directory) };
-  const program = join(directory, "chunks", "program.js");
-  await build({
-    ...options,
-    entryPoints: ["scripts/demo/peer-program.ts"],
-    outfile: program,
-    // V8 can save all compiled code only for a script, which has neither `import()` nor `import.meta`.
-    banner: { js: '(async function (require, __dirname, __url) { "use strict";' },
-    footer: { js: "})" },
-    supported: { "dynamic-import": false },
-    define: { ...options.define, "import.meta.url": "__url" },
-  });
-  checkInitializers(program);
-  await build({
-    ...options,
-    entryPoints: { peer: "scripts/demo/peer-loader.ts", "chunks/preparation": "scripts/demo/preparation.ts" },
+async function bundlePeer(): Promise<void> {
+  await bundle({
+    ...peerOptions(),
+    entryPoints: {
+      peer: "scripts/demo/peer-entry.ts",
+      "chunks/program": "scripts/demo/peer-program.ts",
+      "chunks/preparation": "scripts/demo/preparation.ts",
+    },
     outdir: directory,
-    outExtension: { ".js": ".mjs" },
-    // For dependencies that are CommonJS inside.
-    banner: { js: 'const require=process.getBuiltinModule("node:module").createRequire(import.meta.url);' },
   });
   await buildCompanions(directory);
   await stop();

@@ -76,10 +76,7 @@ export function licenceText(introduction: string, components: readonly Component
 }
 
 function packagesInPeer(): string[] {
-  const { inputs } = JSON.parse(readFileSync(join(bundleDirectory, "meta.json"), "utf8")) as {
-    inputs: object;
-  };
-  return packagesOf(Object.keys(inputs));
+  return packagesOf(JSON.parse(readFileSync(join(bundleDirectory, "bundled.json"), "utf8")) as string[]);
 }
 
 /** Lists the npm packages that a bundle's source files belong to. @param files relative to the repository */

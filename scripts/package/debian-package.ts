@@ -15,13 +15,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { build } from "esbuild";
 import { missingPackages } from "../../test/support/find-program.ts";
 import { programParts } from "../build.ts";
 import { buildClients, clientsDirectory } from "../build-clients.ts";
+import { bundle } from "../bundle.ts";
 import { copyAddons } from "../bundle-addons.ts";
 import { setPublicModes } from "../files.ts";
-import { OPTIONS } from "../peer-bundle.ts";
+import { LEVEL_ADDONS } from "../peer-bundle.ts";
 import { bundleDirectory, repositoryManifest, repositoryRoot, run } from "../processes.ts";
 import { runProgram } from "../programs.ts";
 import { type Architecture, architectures, elfMachines } from "./architecture.ts";
@@ -33,11 +33,9 @@ const packaging = join(repositoryRoot, "packaging");
 const MOST_BYTES = 80_000_000;
 /** That of Debian 12: the oldest release that the package is for. */
 const GLIBC = "2.36";
-/** Parts of the program with native code for the machine that built it; the package gets its own. */
-const forThisProcessor: ReadonlySet<string> = new Set(["native", "node_modules"]);
 /** The native files that a peer requires. */
 const nativeParts = [
-  "native/classic-level-*.node",
+  `${LEVEL_ADDONS}/*/*.node`,
   "node_modules/i2c-bus/build/Release/i2c.node",
   "node_modules/spi-device/build/Release/spi.node",
   "node_modules/@koromix/koffi-linux-*/linux_*/koffi.node",
@@ -76,8 +74,7 @@ export async function packFor(
     await buildClients();
     cpSync(clientsDirectory, join(program, "clients"), { recursive: true });
     rmSync(join(program, "clients", ".sources"), { force: true });
-    await build({
-      ...OPTIONS,
+    await bundle({
       entryPoints: ["scripts/install/upgrade.ts"],
       outfile: join(program, "upgrade.mjs"),
     });
@@ -114,13 +111,14 @@ export async function packDirectory(root: string, file: string): Promise<void> {
 
 function copyProgram(program: string, architecture: Architecture, dependencies: string): void {
   const processor = architectures[architecture];
-  for (const part of programParts().filter((name) => !forThisProcessor.has(name))) {
+  // The addons in node_modules are for the machine that built them; the package gets its own.
+  for (const part of programParts().filter((name) => name !== "node_modules")) {
     cpSync(join(bundleDirectory, part), join(program, part), { recursive: true, verbatimSymlinks: true });
   }
   rmSync(join(program, "ui", ".sources"), { force: true });
-  const levelAddon = `native/classic-level-${processor}.node`;
-  mkdirSync(join(program, "native"));
-  copyFileSync(join(bundleDirectory, levelAddon), join(program, levelAddon));
+  const exclude = [`${LEVEL_ADDONS}/linux-${processor}`];
+  for (const folder of globSync(`${LEVEL_ADDONS}/*`, { cwd: program, exclude }))
+    rmSync(join(program, folder), { recursive: true });
   copyAddons(program, dependencies);
   copyFileSync(
     join(dependencies, "node_modules", `node-linux-${processor}`, "bin", "node"),

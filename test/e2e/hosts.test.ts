@@ -73,7 +73,7 @@ describe.skipIf(skipWithout(capabilities.machines))("privileged actions on a mac
     await buildHelper(directory);
     await machine.run(["mkdir", "--parents", PROGRAM]);
     await machine.copy(process.execPath, `${PROGRAM}/node`);
-    for (const name of ["helper.js", "helper.mjs"])
+    for (const name of ["helper-program.mjs", "helper.mjs"])
       await machine.copy(join(directory, name), `${PROGRAM}/${name}`);
     for (const unit of ["pi-controller-helper.socket", "pi-controller-helper.service"]) {
       const path = `usr/lib/systemd/system/${unit}`;

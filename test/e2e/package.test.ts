@@ -57,7 +57,7 @@ describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the o
       const program = join(directory, PROGRAM);
       const emulated = [...emulator, join(program, "node")];
       // Loaded from a neighbouring file, so that they are resolved as the peer resolves them.
-      const [level] = globSync("native/*.node", { cwd: program });
+      const [level] = globSync("chunks/prebuilds/*/*.node", { cwd: program });
       const parts = JSON.stringify(["i2c-bus", "spi-device", "koffi", `./${level}`]);
       const loader = join(program, "load.cjs");
       writeFileSync(loader, `for (const name of ${parts}) require(name);`);

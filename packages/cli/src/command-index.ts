@@ -1,5 +1,4 @@
-// Says which feature declares what, so that a command evaluates no other feature. Finding that out evaluates them all, so the
-// build replaces this module with its values, which must be JSON.
+// Says which feature declares each command, catalog and reference.
 import { cli, contracts } from "@pi-controller/catalog/pictl";
 import type { FeatureCli } from "@pi-controller/cli-kit";
 import { definitionsOf } from "@pi-controller/client/definitions";
@@ -62,11 +61,6 @@ export const catalogOwners: Entries<FeatureName> = features.flatMap(({ declared,
 export const referenceEntries: Entries<string | null> = features.flatMap(({ declared }) =>
   Object.entries(declared.references ?? {}),
 );
-
-/** All nouns and verbs of the features' commands. */
-export const commandWords: readonly string[] = [
-  ...new Set([...indexedProcedures, ...indexedCustomCommands].flatMap(({ place }) => place.name.split(" "))),
-];
 
 function placeIn({ hidden = [], isForClusterApps }: FeatureCli, name: string): Place {
   return {

@@ -1,4 +1,4 @@
-// Looks up the features' declarations for pictl. Each lookup evaluates only the features that have the answer.
+// Looks up the features' declarations for pictl.
 import { cli } from "@pi-controller/catalog/pictl";
 import type { CommandOptions, NameCatalog } from "@pi-controller/cli-kit";
 import { catalogOwners, indexedProcedures, referenceEntries } from "./command-index.ts";

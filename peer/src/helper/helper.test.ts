@@ -6,7 +6,7 @@ import { k3sActions } from "@pi-controller/clusters/root";
 import { writeK3sFiles } from "@pi-controller/clusters/testing";
 import { hostActions } from "@pi-controller/hosts";
 import { helperClient } from "@pi-controller/hosts/helper";
-import { HelperServer, lazyActionSet } from "@pi-controller/hosts/helper-server";
+import { HelperServer } from "@pi-controller/hosts/helper-server";
 import { startSimulatedHelper } from "@pi-controller/hosts/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { allowList } from "./allow-list.ts";
@@ -146,9 +146,9 @@ describe("the root helper", () => {
 
   it("does not start with two actions of the same name", () => {
     const components = { access: () => helper.access, journal: () => undefined, onIdle: () => undefined };
-    expect(
-      () => new HelperServer({ ...components, allowList: [hostActions, hostActions].map(lazyActionSet) }),
-    ).toThrow("Duplicate root action");
+    expect(() => new HelperServer({ ...components, allowList: [hostActions, hostActions] })).toThrow(
+      "Duplicate root action",
+    );
   });
 
   it("is named in the error when it is not available", async () => {

@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 import { localAccess } from "@pi-controller/hosts";
 import { HelperServer } from "@pi-controller/hosts/helper-server";
 import { allowSlowLinks } from "@pi-controller/runtime/slow-links";
-import { actionSets } from "./action-sets.ts";
+import { allowList } from "./allow-list.ts";
 
 const IDLE_MS = 30_000;
 /** The first socket that systemd hands over (sd_listen_fds(3)). */
@@ -24,7 +24,7 @@ const waitForMore = () => {
 };
 const server = createServer();
 const helper = new HelperServer({
-  allowList: actionSets,
+  allowList,
   access: localAccess,
   // systemd reads the level from the beginning of the line (sd-daemon(3)).
   journal: (line) => process.stderr.write(`<6>${line}\n`),

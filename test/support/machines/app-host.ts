@@ -13,7 +13,7 @@ export async function installRootPrograms(cleanup: Cleanup, machine: Machine): P
   await buildHelper(directory);
   mkdirSync(machine.path(PROGRAM));
   await machine.copy(process.execPath, `${PROGRAM}/node`);
-  for (const name of ["helper.js", "helper.mjs", "apps.js", "apps.mjs", "card.mjs"])
+  for (const name of ["helper-program.mjs", "helper.mjs", "apps-program.mjs", "apps.mjs", "card.mjs"])
     await machine.copy(join(directory, name), `${PROGRAM}/${name}`);
   for (const unit of ["helper.socket", "helper.service", "card.service"]) {
     const path = `usr/lib/systemd/system/pi-controller-${unit}`;

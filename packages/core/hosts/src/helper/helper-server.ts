@@ -7,21 +7,11 @@ import type { RootAccess, SourceFile } from "../root-access.ts";
 import { type RootActionSet, runAction } from "../root-action.ts";
 import { type Answer, type Failure, MAX_LINE_BYTES, MAX_UPLOAD_BYTES, SocketReader } from "./protocol.ts";
 
-/** A set of actions that need not be loaded before one of them is called. */
-export interface LazyActionSet {
-  /** The names of the actions that need root. */
-  readonly names: readonly string[];
-  readonly load: () => RootActionSet;
-}
-
-export function lazyActionSet(set: RootActionSet): LazyActionSet {
-  const names = Object.keys(set.actions).filter((name) => set.actions[name]?.needsRoot);
-  return { names, load: () => set };
-}
+type Action = RootActionSet["actions"][string];
 
 export interface HelperServerComponents {
   /** The only actions that callers can run. */
-  readonly allowList: readonly LazyActionSet[];
+  readonly allowList: readonly RootActionSet[];
   /** Creates the access to the machine for one request; `openSource` receives files from the caller. */
   readonly access: (openSource: OpenSource) => RootAccess;
   /** Writes one line about an action. */
@@ -51,7 +41,7 @@ const uploadSchema = z.strictObject({ bytes: z.int().min(0).max(MAX_UPLOAD_BYTES
 export class HelperServer {
   readonly #components: HelperServerComponents;
   readonly #options: HelperServerOptions;
-  readonly #sets: ReadonlyMap<string, LazyActionSet>;
+  readonly #actions: ReadonlyMap<string, Action>;
   readonly #writes = new SerialQueue();
   /** Names of the actions that are in the journal already. */
   readonly #journalled = new Set<string>();
@@ -61,7 +51,7 @@ export class HelperServer {
   constructor(components: HelperServerComponents, options = helperServerOptions) {
     this.#components = components;
     this.#options = options;
-    this.#sets = setsByAction(components.allowList);
+    this.#actions = actionsByName(components.allowList);
   }
 
   get isIdle(): boolean {
@@ -96,8 +86,8 @@ export class HelperServer {
   }
 
   async #run(name: string, argument: unknown, caller: Caller): Promise<unknown> {
-    const action = this.#sets.get(name)?.load().actions[name];
-    if (action?.needsRoot !== true) {
+    const action = this.#actions.get(name);
+    if (action === undefined) {
       throw new MeshError("INVALID_ARGUMENT", "This node's root helper does not support this action", {
         fields: [{ field: "act", message: "must be an action on the helper's allow-list" }],
       });
@@ -168,13 +158,13 @@ class Caller {
   }
 }
 
-function setsByAction(sets: readonly LazyActionSet[]): ReadonlyMap<string, LazyActionSet> {
-  const byName = new Map<string, LazyActionSet>();
-  for (const set of sets) {
-    for (const name of set.names) {
-      if (byName.has(name)) throw new Error(`Duplicate root action: ${name}`);
-      byName.set(name, set);
-    }
+/** The actions that need root. */
+function actionsByName(sets: readonly RootActionSet[]): ReadonlyMap<string, Action> {
+  const byName = new Map<string, Action>();
+  for (const [name, action] of sets.flatMap((set) => Object.entries(set.actions))) {
+    if (!action.needsRoot) continue;
+    if (byName.has(name)) throw new Error(`Duplicate root action: ${name}`);
+    byName.set(name, action);
   }
   return byName;
 }

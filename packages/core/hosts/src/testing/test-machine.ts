@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
 import type { Board } from "@pi-controller/schema";
 import { helperClient } from "../helper/helper-client.ts";
-import { HelperServer, type HelperServerOptions, lazyActionSet } from "../helper/helper-server.ts";
+import { HelperServer, type HelperServerOptions } from "../helper/helper-server.ts";
 import { hostActions } from "../host.ts";
 import { localFiles } from "../local/local-access.ts";
 import type { RootActionSet, RootClientFactory } from "../root-action.ts";
@@ -86,7 +86,7 @@ export async function startSimulatedHelper(sets: readonly RootActionSet[], optio
   const server = createServer();
   const helper = new HelperServer(
     {
-      allowList: allowList.map(lazyActionSet),
+      allowList,
       access: (openSource) => ({ ...access, copyIn: localFiles({ root, openSource }).copyIn }),
       journal: (line) => journal.push(line),
       onIdle: () => undefined,

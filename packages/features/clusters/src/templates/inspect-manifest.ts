@@ -8,8 +8,6 @@ const MAX_CHARACTERS_ON_MAIN_THREAD = 16 * 1_024;
 
 /** The worker script is next to this file in the source tree, and one directory above this chunk in the bundle. */
 const PROGRAM = import.meta.url.endsWith(".ts") ? "manifest-thread.ts" : "../manifest-thread.mjs";
-/** pictl's bundle has no URL and no worker script, and its thread may block. */
-const HAS_WORKER = import.meta.url !== "";
 
 /** One thread at a time, because each has a heap of its own. */
 const threads = new SerialQueue();
@@ -20,7 +18,7 @@ const threads = new SerialQueue();
  * @throws Error if the thread cannot start, or runs out of memory
  */
 export function inspectManifest(text: string): Promise<ManifestObjects> {
-  if (!HAS_WORKER || text.split(SEPARATOR).every(({ length }) => length <= MAX_CHARACTERS_ON_MAIN_THREAD))
+  if (text.split(SEPARATOR).every(({ length }) => length <= MAX_CHARACTERS_ON_MAIN_THREAD))
     return listObjects(text);
   return threads.run(async () => {
     const [result] = await once(

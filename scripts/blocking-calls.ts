@@ -3,6 +3,7 @@
 /** Sources that never run in a peer's process: pictl, the SDK, the root helper, the card set-up and one-off commands. */
 export const OTHER_PROGRAMS: readonly RegExp[] = [
   /^packages\/(cli|client|core\/cli-kit)\//,
+  /^packages\/core\/hardware\/src\/pigpio\/dma-program\.ts$/,
   /^packages\/features\/[^/]+\/src\/(cli|root)\//,
   /^packages\/features\/kubernetes\/src\/board\/board-plugin\.ts$/,
   /^packages\/features\/machine\/src\/peripherals\/peripherals-program\.ts$/,

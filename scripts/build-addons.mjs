@@ -1,5 +1,6 @@
 // Compiles the I2C and SPI addons for the Node that runs the peer, unless that is done already. A checkout can do without
 // them. `build-addons.mjs FOLDER ARCHITECTURE` builds them for a package, which cannot, and cross-compiles if necessary.
+// With a third argument, the folder of pigpio's C library, it builds pigpio.node there instead, which includes that library.
 //
 // It calls the compiler itself: node-gyp builds for the system's Node, and Debian's links to that Node's library.
 // Plain JavaScript without dependencies, since npm may run it on the user's Node.
@@ -36,9 +37,10 @@ const CROSS_COMPILERS = {
   x64: { program: "x86_64-linux-gnu-g++", debianPackage: "g++-x86-64-linux-gnu" },
 };
 
-const [folder, architecture = process.arch] = process.argv.slice(2);
+const [folder, architecture = process.arch, pigpioLibrary] = process.argv.slice(2);
 const root = resolve(folder ?? fileURLToPath(new URL("..", import.meta.url)));
 const runtime = join(root, "node_modules", `node-linux-${architecture}`);
+const packages = join(root, "packages", "core", "hardware", "node_modules");
 const isNative = architecture === process.arch;
 const compiler = isNative ? { program: "g++", debianPackage: "g++" } : CROSS_COMPILERS[architecture];
 
@@ -50,12 +52,12 @@ function isUsable(file) {
 }
 
 /** @throws Error with the compiler's output */
-function compile(directory, source, file) {
+function compile(directory, source, file, moreArgs = []) {
   const nan = dirname(createRequire(join(directory, "package.json")).resolve("nan/package.json"));
   const includes = ["-I", join(runtime, "include", "node"), "-I", nan];
   const unfinished = `${file}.${process.pid}`;
   mkdirSync(dirname(file), { recursive: true });
-  const args = [...FLAGS, ...includes, "-w", "-o", unfinished, "-x", "c++", "-"];
+  const args = [...FLAGS, ...includes, "-w", "-o", unfinished, "-x", "c++", "-", ...moreArgs];
   const { error, signal, status, stderr } = spawnSync(compiler.program, args, {
     cwd: directory,
     encoding: "utf8",
@@ -70,7 +72,7 @@ function compile(directory, source, file) {
 }
 
 function build({ name, target, source }) {
-  const link = join(root, "packages", "core", "hardware", "node_modules", name);
+  const link = join(packages, name);
   // npm runs this script too, and does not install the workspace's dependencies.
   if (!existsSync(link)) return;
   const file = join(link, "build", "Release", `${target}.node`);
@@ -79,10 +81,23 @@ function build({ name, target, source }) {
   if (!isUsable(file)) throw new Error(`Node cannot load ${file}.`);
 }
 
+function buildPigpio(library) {
+  compile(realpathSync(join(packages, "pigpio")), include("pigpio"), join(library, "pigpio.node"), [
+    // DMA does the work, so quick compiling matters more. In C23, pigpio's callbacks would take no arguments.
+    ...["-O1", "-std=gnu17", "-I", library, "-Wl,-Bsymbolic"],
+    // Ahead of pigpio's _GNU_SOURCE, with which Debian 13 would link functions that Debian 12 lacks. It needs one constant.
+    ...["-include", "features.h", "-DF_SETPIPE_SZ=1031"],
+    ...["pigpio.c", "command.c"].flatMap((file) => ["-x", "c", join(library, file)]),
+  ]);
+}
+
 try {
-  for (const addon of ADDONS) build(addon);
+  if (pigpioLibrary === undefined) for (const addon of ADDONS) build(addon);
+  else buildPigpio(pigpioLibrary);
 } catch (error) {
-  console.error(`The I2C and SPI addons were not built. ${error.message}`);
+  console.error(
+    `${pigpioLibrary === undefined ? "The I2C and SPI addons were" : "The addon pigpio was"} not built. ${error.message}`,
+  );
   if (folder !== undefined) process.exitCode = 1;
   else console.error("Only real buses need them. To try again: node scripts/build-addons.mjs");
 }

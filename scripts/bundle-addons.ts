@@ -3,7 +3,7 @@ import { cpSync, existsSync, readFileSync, realpathSync, statSync } from "node:f
 import { basename, dirname, extname, join } from "node:path";
 
 /** Dependencies of packages/core/hardware that are loaded on first use. */
-const packages = ["koffi", "i2c-bus", "spi-device"];
+const packages = ["koffi", "i2c-bus", "spi-device", "pigpio"];
 /** Only needed at build time. */
 const withoutUse = new Set(["nan"]);
 const runs = new Set([".js", ".cjs", ".json", ".node"]);

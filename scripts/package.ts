@@ -10,6 +10,7 @@ import { buildApiSchemasPage, buildUi, checkBrowsers, MANUAL_SOURCES } from "./b
 import { fingerprintOf } from "./fingerprint.ts";
 import { type Architecture, architectures, wantedArchitectures } from "./package/architecture.ts";
 import { packageFile, packagesDirectory, packFor } from "./package/debian-package.ts";
+import { addPigpioAddon } from "./package/pigpio-addon.ts";
 import { writeRepository } from "./package/repository.ts";
 import { signRepository } from "./package/sign-repository.ts";
 import { keptKey, ownKeyDirectory, userKeyring } from "./package/signing-key.ts";
@@ -31,7 +32,7 @@ const PACKAGE_SOURCES: readonly string[] = [
   ...PEER_SOURCES,
   ...MANUAL_SOURCES,
   ...CLIENT_SOURCES,
-  "scripts/{files,package,processes,programs}.ts",
+  "scripts/{build-once,debian-source,files,package,processes,programs}.ts",
   "scripts/{build-addons.mjs,install/*.ts}",
   "{scripts/package,packaging}/**/*",
 ];
@@ -54,7 +55,11 @@ export async function makePackages(wanted: readonly Architecture[]): Promise<str
 async function build(wanted: readonly Architecture[]): Promise<void> {
   // Dependencies first, so that a missing one fails before the slow steps.
   const dependencies: string[] = [];
-  for (const architecture of wanted) dependencies.push(await installFor(architecture));
+  for (const architecture of wanted) {
+    const directory = await installFor(architecture);
+    await addPigpioAddon(architecture, directory);
+    dependencies.push(directory);
+  }
   await buildUi();
   await checkBrowsers();
   await buildPeer();

@@ -4,6 +4,7 @@ import { buildPeer } from "../build.ts";
 import { buildUi } from "../build-ui.ts";
 import { ownArchitecture } from "../package/architecture.ts";
 import { packFor } from "../package/debian-package.ts";
+import { addPigpioAddon } from "../package/pigpio-addon.ts";
 import { installFor } from "../package/target-dependencies.ts";
 import { packageFingerprint } from "../package.ts";
 import { repositoryManifest } from "../processes.ts";
@@ -22,8 +23,12 @@ async function build(file: string): Promise<void> {
   const sources = await packageFingerprint();
   if ([file, stamp].every(existsSync) && readFileSync(stamp, "utf8") === sources) return;
   rmSync(stamp, { force: true });
-  console.log("Compiling the I2C and SPI addons");
+  console.log("Compiling the I2C, SPI and pigpio addons");
   const dependencies = await installFor(ownArchitecture());
+  // The peer can do without it, and apt's sources may be out of reach.
+  await addPigpioAddon(ownArchitecture(), dependencies).catch((error: unknown) =>
+    console.error(`The package will have no PWM by DMA. ${String(error)}`),
+  );
   console.log("Building the web UI and the manual");
   await buildUi();
   console.log("Bundling the peer");

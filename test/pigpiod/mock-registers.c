@@ -6,6 +6,9 @@
  * Not done: the hardware PWM's, clock's, SPI's and UART's outputs, which stay numbers in registers.
  *
  * The file named by PIGPIOD_WIRES has two words: which of GPIO 0-31 something outside drives, and to which level.
+ *
+ * With PIGPIO_BOARD, the registers and DMA's memory are in that file, and outlive the process as on a Pi. The DMA engine
+ * is then a program of its own: pigpio.c compiled with MOCK_ENGINE. test/support/dma-board.ts reads the file.
  */
 
 /* Where the DMA engine sees the memory of pigpio's control blocks. */
@@ -13,10 +16,20 @@
 #define MOCK_STEP_NANOSECONDS 500000
 #define MOCK_BEHIND_MOST_MICROS 100000
 
-static char mockMemory[16 << 20] __attribute__((aligned(4096)));
+/* The file has a page of GPIO registers, a page of DMA registers, and then this. */
+static struct __attribute__((aligned(4096)))
+{
+   uint32_t latches[2];
+   /* Of each pin's last whole period, by the DMA engine's clock. */
+   struct { uint32_t rises, periodMicros, highMicros, riseTick, fallTick; } pulses[32];
+   uint32_t starts;
+   char memory[16 << 20] __attribute__((aligned(4096)));
+} mock;
+#define mockLatches mock.latches
+#define mockMemory mock.memory
+
 static unsigned mockMemoryUsed;
 static volatile struct { uint32_t driven, levels; } mockNoWires, *mockWires = &mockNoWires;
-static uint32_t mockLatches[2];
 static volatile int mockRunning;
 static pthread_t mockThread;
 
@@ -74,6 +87,20 @@ static uint32_t *mockAt(uint32_t bus)
 
 #define MOCK_REGISTER(base, number) ((((base) & 0x00ffffff) | PI_PERI_BUS) + (number) * 4)
 
+static void mockRecord(uint32_t changing, int isHigh, uint32_t tick)
+{
+   for (; changing; changing &= changing - 1)
+   {
+      typeof(mock.pulses[0]) *pulse = &mock.pulses[__builtin_ctz(changing)];
+
+      if (!isHigh) { pulse->fallTick = tick; continue; }
+      pulse->periodMicros = tick - pulse->riseTick;
+      pulse->highMicros = pulse->fallTick - pulse->riseTick;
+      pulse->riseTick = tick;
+      pulse->rises++;
+   }
+}
+
 static void mockCopy(const rawCbs_t *block, uint32_t tick, uint32_t outputs, uint32_t otherLevels)
 {
    int twoDimensional = block->info & DMA_TDMODE;
@@ -90,8 +117,16 @@ static void mockCopy(const rawCbs_t *block, uint32_t tick, uint32_t outputs, uin
       else if (src == MOCK_REGISTER(SYST_BASE, SYST_CLO)) value = tick;
 
       if (mockAt(dst)) *mockAt(dst) = value;
-      else if (dst == MOCK_REGISTER(GPIO_BASE, GPSET0)) mockSet(0, value);
-      else if (dst == MOCK_REGISTER(GPIO_BASE, GPCLR0)) mockClear(0, value);
+      else if (dst == MOCK_REGISTER(GPIO_BASE, GPSET0))
+      {
+         mockRecord(value & ~mockLatches[0], 1, tick);
+         mockSet(0, value);
+      }
+      else if (dst == MOCK_REGISTER(GPIO_BASE, GPCLR0))
+      {
+         mockRecord(value & mockLatches[0], 0, tick);
+         mockClear(0, value);
+      }
    }
 }
 
@@ -132,11 +167,41 @@ static void *mockEngine(void *unused)
    return unused;
 }
 
+static int mockShare(const char *board)
+{
+   int file = open(board, O_RDWR), access = PROT_READ | PROT_WRITE, flags = MAP_SHARED | MAP_FIXED;
+
+   return ftruncate(file, 2 * 4096 + sizeof(mock)) != 0
+      || mmap((void *)gpioReg, 4096, access, flags, file, 0) == MAP_FAILED
+      || mmap((void *)dmaReg, 4096, access, flags, file, 4096) == MAP_FAILED
+      || mmap(&mock, sizeof(mock), access, flags, file, 2 * 4096) == MAP_FAILED;
+}
+
+#ifdef MOCK_ENGINE
+static int initPeripherals(void);
+
+int main(void)
+{
+   gpioHardwareRevision();
+   if (initPeripherals() != 0 || mockShare(getenv("PIGPIO_BOARD")) != 0) return 1;
+   mockRunning = 1;
+   mockEngine(NULL);
+}
+#endif
+
 static int mockStart(void)
 {
-   const char *wires = getenv("PIGPIOD_WIRES");
+   const char *wires = getenv("PIGPIOD_WIRES"), *board = getenv("PIGPIO_BOARD");
    int file;
 
+   if (board)
+   {
+      if (mockShare(board) != 0) return -1;
+      /* The firmware hands out other memory than that from which a killed process's DMA still runs. */
+      mockMemoryUsed = mock.starts++ % 2 * (sizeof(mockMemory) / 2);
+      memset(mockMemory + mockMemoryUsed, 0, sizeof(mockMemory) / 2);
+      return 0;
+   }
    if (wires)
    {
       file = open(wires, O_RDONLY);
@@ -163,6 +228,7 @@ static void mockAnnouncePort(void)
    struct sockaddr_in address;
    socklen_t length = sizeof(address);
 
+   if (fdSock == -1) return;
    listen(fdSock, 100);
    getsockname(fdSock, (struct sockaddr *)&address, &length);
    printf("port %d\n", ntohs(address.sin_port));

@@ -13,10 +13,18 @@ export const PIGPIOD_FILES = {
 } as const;
 
 /** Where `npm run pigpiod` puts the daemon. */
-export const pigpiodDirectory = buildCache("pigpiod", PIGPIO_SOURCE_PACKAGE, Object.values(PIGPIOD_FILES));
+export const pigpiodDirectory = buildCache(
+  "pigpiod",
+  `${PIGPIO_SOURCE_PACKAGE} ${process.versions.modules}`,
+  Object.values(PIGPIOD_FILES),
+);
 
 /** The daemon's executable, which exists once it has been built. */
 export const pigpiodProgram = join(pigpiodDirectory, "pigpiod");
+
+/** pigpio's addon on the same registers, and the DMA engine as a program of its own. */
+export const simulatedAddon = join(pigpiodDirectory, "pigpio.node");
+export const dmaEngineProgram = join(pigpiodDirectory, "dma-engine");
 
 /** Why tests against it cannot run here; undefined when they can. */
 export function pigpiodMissing(): string | undefined {

@@ -34,6 +34,8 @@ export const HARDWARE_PWM_RANGE = 1_000_000;
 const SERVO_HZ = 50;
 /** pigpiod's defaults. */
 const DEFAULT_PWM = { range: 255, frequencyHz: 800 };
+/** The only frequencies from 100 Hz up that a pin with PWM by DMA has. */
+const DMA_FREQUENCIES = [8_000, 4_000, 2_000, 1_600, 1_000, 800, 500, 400, 320, 250, 200, 160, 100];
 
 export function featuresOf({ header, pwm }: Pick<NodeGpio, "header" | "pwm">, gpio: number): PinFeatures {
   return {
@@ -59,6 +61,11 @@ export function initialState(features: PinFeatures): PinState {
 /** Like pigpio, which has a list of frequencies, picks the nearest one that the pin can do. */
 export function nearestFrequency({ pwm }: PinFeatures, frequencyHz: number): number {
   const highest = Math.floor(Math.max(...pwm.map(({ maxFrequencyHz }) => maxFrequencyHz)));
+  const distance = (hertz: number) => Math.abs(hertz - frequencyHz);
+  if (highest === DMA_FREQUENCIES[0] && frequencyHz > 100)
+    return DMA_FREQUENCIES.reduce((nearest, hertz) =>
+      distance(hertz) < distance(nearest) ? hertz : nearest,
+    );
   return Math.max(1, Math.min(frequencyHz, highest));
 }
 

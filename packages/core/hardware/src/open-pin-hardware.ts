@@ -150,7 +150,10 @@ class LazyPinHardware implements PinHardware {
         return simulated;
       }
       case "gpiod":
-        return this.#openGpiod(choice.chip);
+        return this.#openGpiod(
+          choice.chip,
+          "It needs a Pi 4 or older, and gpio-driver auto without gpio-chip",
+        );
       case "pigpio":
       case "pigpio-or-gpiod": {
         const { pigpioHardware, pigpioHardwareIfThere } = await import("./pigpio/pigpio-hardware.ts");
@@ -169,9 +172,14 @@ class LazyPinHardware implements PinHardware {
     return linuxExpanders(this.#components, { buses: i2c.buses() });
   }
 
-  async #openGpiod(chip: string): Promise<PinAdapters> {
+  /** @param obstacle why pigpio's addon cannot be used, if that is known already */
+  async #openGpiod(chip: string, obstacle?: string): Promise<PinAdapters> {
+    const { DMA_DIRECTORY, dmaObstacle } = await import("./pigpio/dma-switcher.ts");
+    const reason = obstacle ?? dmaObstacle();
+    if (reason !== undefined) this.#components.logger.info({ reason }, "Software PWM cannot use DMA here");
+    const dmaDirectory = reason === undefined ? DMA_DIRECTORY : undefined;
     const { gpiodHardware } = await import("./gpio/gpiod/gpiod-hardware.ts");
-    return gpiodHardware(this.#components, { board: this.#board, header: this.header, chip });
+    return gpiodHardware(this.#components, { board: this.#board, header: this.header, chip, dmaDirectory });
   }
 }
 

@@ -36,7 +36,7 @@ const HARDWARE_RANGE = 1_000_000;
  * 1000, 800, 500, 400, 320, 250, 200, 160, 100, 80, 50, 40, 20 and 10 Hz (abyz.me.uk/rpi/pigpio/pigs.html, "PFS"). A
  * servo needs 50 Hz and a duty cycle of 0.025 to 0.125 (500 to 2500 us), in steps of 5 us.
  */
-const BY_DMA = { minFrequencyHz: 10, maxFrequencyHz: 8_000 } as const;
+export const BY_DMA = { minFrequencyHz: 10, maxFrequencyHz: 8_000 } as const;
 
 /** PWM through pigpiod: hardware PWM on the pins that have it, and DMA PWM (reported as software) on all pins. */
 export function pigpioPwm({ connection }: PigpioPwmComponents, { pins, lines }: PigpioPwmOptions): PwmDriver {
@@ -130,7 +130,7 @@ async function stepsAt(
   return nearestSteps(hertz, sampleIntervalOf(now));
 }
 
-function signalOf({ dutyCycle, inverted }: PwmSetting, { frequencyHz, range }: DmaSteps): Signal {
+export function signalOf({ dutyCycle, inverted }: PwmSetting, { frequencyHz, range }: DmaSteps): Signal {
   // pigpio cannot invert a signal, but the complementary duty cycle is equivalent.
   const steps = Math.round((inverted ? 1 - dutyCycle : dutyCycle) * range);
   const share = steps / range;
@@ -181,7 +181,7 @@ export function sampleIntervalOf({ frequencyHz, range }: DmaSteps): number {
 /**
  * Rounds a frequency as the daemon does: to the nearest, with ties going up. Source: pigpio.c, `gpioSetPWMfrequency`.
  */
-export function nearestSteps(wantedHz: number, sampleUs: number): DmaSteps {
+export function nearestSteps(wantedHz: number, sampleUs = DEFAULT_SAMPLE_US): DmaSteps {
   const all = SAMPLES.map((range) => ({ frequencyHz: Math.round(1e6 / (range * sampleUs)), range }));
   const distance = ({ frequencyHz }: DmaSteps) => Math.abs(frequencyHz - wantedHz);
   return all.reduce((nearest, steps) => (distance(steps) < distance(nearest) ? steps : nearest));

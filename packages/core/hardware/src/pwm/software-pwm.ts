@@ -1,8 +1,9 @@
 import { deviceQueue } from "../device-queue.ts";
 import type { GpioDriver } from "../gpio/gpio-driver.ts";
+import { BY_DMA, nearestSteps, signalOf } from "../pigpio/pigpio-pwm.ts";
 import { type LineSwitcher, levelWhen } from "./line-switcher.ts";
 import type { PwmDriver, PwmSetting } from "./pwm-driver.ts";
-import { allEnded, PwmClaims, softwareOutputs } from "./pwm-rules.ts";
+import { allEnded, isCloseTo, notMadeSo, PwmClaims, softwareOutputs } from "./pwm-rules.ts";
 
 export interface SoftwarePwmComponents {
   /** Started and stopped by the caller. After a signal ends, its line remains held as an inactive output. */
@@ -13,19 +14,22 @@ export interface SoftwarePwmComponents {
 export interface SoftwarePwmOptions {
   /** BCM numbers of the lines that may have a signal. */
   readonly lines: readonly number[];
+  /** Whether the switcher also makes pigpio's frequencies above 100 Hz. */
+  readonly hasDma?: boolean;
 }
 
 /** Edges can be 0.1 ms late (see `switching-thread.ts`), which at 100 Hz equals the duty cycle tolerance. */
-const RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 100 };
+export const THREAD_RANGE = { minFrequencyHz: 0.1, maxFrequencyHz: 100 };
 /** A thousandth of the shortest period, so rounding changes a duty cycle by at most 0.0005. */
 const STEP_MS = 0.01;
 
-/** Software PWM that toggles a line at up to 100 Hz, with a pulse resolution of 10 us. */
+/** Software PWM that toggles a line at up to 100 Hz, with a pulse resolution of 10 us, or faster by DMA. */
 export function softwarePwm(
   { gpio, switcher }: SoftwarePwmComponents,
   options: SoftwarePwmOptions,
 ): PwmDriver {
-  const outputs = softwareOutputs(options.lines, RANGE);
+  const { maxFrequencyHz } = options.hasDma === true ? BY_DMA : THREAD_RANGE;
+  const outputs = softwareOutputs(options.lines, { ...THREAD_RANGE, maxFrequencyHz });
   const queue = deviceQueue();
   /** Whether the signal of a line is inverted. */
   const invertedAt = new Map<number, boolean>();
@@ -70,19 +74,18 @@ export function softwarePwm(
 
     outputs: () => outputs,
 
-    async set(line, method, setting) {
+    async set(line, method, setting, granted) {
       return queue.run(async () => {
         const output = claims.check(line, method, setting);
-        const { inverted, dutyCycle, frequencyHz } = setting;
+        const isFast = setting.frequencyHz > THREAD_RANGE.maxFrequencyHz;
+        const made = isFast ? signalOf(setting, nearestSteps(setting.frequencyHz)).made : inSteps(setting);
+        if (!isCloseTo(setting, made, granted)) throw notMadeSo(line, method, setting, [made]);
+        const { inverted, dutyCycle, frequencyHz } = made;
         const periodMs = 1_000 / frequencyHz;
-        const onMs =
-          dutyCycle === 1
-            ? periodMs
-            : Math.min(Math.round((dutyCycle * periodMs) / STEP_MS) * STEP_MS, periodMs);
         if (invertedAt.get(line) !== inverted) await begin(line, setting);
         claims.hold(output);
-        await switcher.change(line, { periodMs, onMs, inverted });
-        return { ...setting, dutyCycle: onMs / periodMs };
+        await switcher.change(line, { periodMs, onMs: dutyCycle * periodMs, inverted });
+        return made;
       });
     },
 
@@ -95,4 +98,11 @@ export function softwarePwm(
       });
     },
   };
+}
+
+function inSteps(setting: PwmSetting): PwmSetting {
+  if (setting.dutyCycle === 1) return setting;
+  const periodMs = 1_000 / setting.frequencyHz;
+  const onMs = Math.round((setting.dutyCycle * periodMs) / STEP_MS) * STEP_MS;
+  return { ...setting, dutyCycle: Math.min(onMs / periodMs, 1) };
 }

@@ -6,6 +6,7 @@ export { gpiodDriver } from "../gpio/gpiod/gpiod-driver.ts";
 export { threadSwitcher } from "../gpio/gpiod/thread-switcher.ts";
 export { linuxI2c } from "../i2c/linux-i2c.ts";
 export { DaemonSocket } from "../pigpio/daemon-socket.ts";
+export { checkNotPulsing, dmaSwitcher } from "../pigpio/dma-switcher.ts";
 export { PigpioConnection } from "../pigpio/pigpio-connection.ts";
 export { pigpioGpio } from "../pigpio/pigpio-gpio.ts";
 export { pigpioPwm } from "../pigpio/pigpio-pwm.ts";
@@ -13,6 +14,7 @@ export { command as pigpioCommand, type Report as PigpioReport } from "../pigpio
 export { simulatedPwm } from "../pwm/simulated-pwm.ts";
 export { softwarePwm } from "../pwm/software-pwm.ts";
 export { sysfsPwm } from "../pwm/sysfs-pwm.ts";
+export { timerSwitcher } from "../pwm/timer-switcher.ts";
 export { linuxSpi } from "../spi/linux-spi.ts";
 export { describeExpanderContract } from "./expander-contract.ts";
 export { piPulls } from "./gpio/gpio-bench.ts";

@@ -31,6 +31,8 @@ const NAME_PREFIX = "gpio:";
 
 export interface GpiodDriverComponents extends GuardedDriverComponents {
   readonly logger: Logger;
+  /** Throws for a line that must not be configured at the moment. */
+  readonly checkLine?: ((line: number) => void) | undefined;
 }
 
 export interface GpiodDriverOptions {
@@ -51,6 +53,8 @@ export function gpiodDriver(
 ): GpioDriver & {
   /** Lends an output to a thread until it is next written or configured here. @throws MeshError as `write` */
   lend(line: number): LineAccess;
+  /** Reconfigures a held line at once, without `checkLine`. @throws MeshError as `configure` */
+  force(line: number, config: LineConfig): void;
   /** The calls with which the guard configures a line. One that is not requested yet is assumed to be requested alone. */
   guardCalls(line: number, config: LineConfig): string;
 } {
@@ -67,6 +71,7 @@ class GpiodDriver implements GpioDriver {
   /** If the chip lacks a feature, the kernel emulates it or the request fails with UNIMPLEMENTED. */
   readonly features = allFeatures;
   readonly #logger: Logger;
+  readonly #checkLine: GpiodDriverComponents["checkLine"];
   readonly #options: GpiodDriverOptions;
   readonly #requests = new Map<number, LineRequest>();
   readonly #watched = new Map<LineRequest, Watched>();
@@ -77,8 +82,9 @@ class GpiodDriver implements GpioDriver {
   #chip: number | undefined;
   #lineCount: number | undefined;
 
-  constructor({ logger, store }: GpiodDriverComponents, options: GpiodDriverOptions) {
+  constructor({ checkLine, logger, store }: GpiodDriverComponents, options: GpiodDriverOptions) {
     this.#logger = logger;
+    this.#checkLine = checkLine;
     this.#store = store;
     this.#options = options;
     this.#edges = new Emitter((error) => logger.error({ error }, "An edge listener failed"));
@@ -102,6 +108,7 @@ class GpiodDriver implements GpioDriver {
     const chip = this.#chip;
     if (chip === undefined) throw notStarted();
     const kernel = this.#native();
+    for (const line of lines.keys()) this.#checkLine?.(line);
     for (const line of lines.keys()) this.#inherited.delete(line);
     const fresh = [...lines].filter(([line]) => !this.#requests.has(line));
     for (const [line] of fresh) this.#checkFree(kernel, chip, line);
@@ -194,6 +201,10 @@ class GpiodDriver implements GpioDriver {
   lend(line: number): LineAccess {
     if (this.#taken(line).direction !== "output") throw noOutput(line);
     return this.#request(line).lend(line);
+  }
+
+  force(line: number, config: LineConfig): void {
+    this.#request(line).reconfigure(new Map([[line, config]]));
   }
 
   guardCalls(line: number, config: LineConfig): string {

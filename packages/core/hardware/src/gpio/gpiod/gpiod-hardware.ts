@@ -4,6 +4,7 @@ import type { PinTarget, SafeAction } from "../../guard/output-guard.ts";
 import { safeActionOf } from "../../guard/safe-actions.ts";
 import { freeLines, type Header, headerBuses, powerUpPulls } from "../../header/header.ts";
 import { linuxI2c } from "../../i2c/linux-i2c.ts";
+import { checkNotPulsing, dmaSwitcher } from "../../pigpio/dma-switcher.ts";
 import type { PinAdapters } from "../../pin-hardware.ts";
 import { combinedPwm } from "../../pwm/combined-pwm.ts";
 import { softwarePwm } from "../../pwm/software-pwm.ts";
@@ -18,13 +19,23 @@ export interface GpiodHardwareOptions {
   readonly header: Header;
   /** Label or name of the GPIO chip. */
   readonly chip: string;
+  /** That of `dma-program.ts`; undefined if only a thread may time software PWM. */
+  readonly dmaDirectory?: string | undefined;
 }
 
 export function gpiodHardware(
   components: GpiodDriverComponents & { readonly clock: Clock },
-  { board, header, chip }: GpiodHardwareOptions,
+  { board, header, chip, dmaDirectory }: GpiodHardwareOptions,
 ): PinAdapters {
-  const gpio = gpiodDriver(components, { chip, chips: board.gpioChips, powerUpPulls: powerUpPulls(header) });
+  const checkLine =
+    dmaDirectory === undefined ? undefined : (line: number) => checkNotPulsing(dmaDirectory, line);
+  const gpio = gpiodDriver(
+    { ...components, checkLine },
+    { chip, chips: board.gpioChips, powerUpPulls: powerUpPulls(header) },
+  );
+  const thread = threadSwitcher({ ...components, gpio });
+  const dma =
+    dmaDirectory === undefined ? undefined : dmaSwitcher({ ...components, gpio, thread }, dmaDirectory);
   const { i2cBuses, spiDevices } = headerBuses(board, header);
   const hardwarePwm = sysfsPwm(components, { pins: header.pwm });
 
@@ -41,7 +52,7 @@ export function gpiodHardware(
         ? safe
         : { ...safe, activeLow: false, level: swappedWhen(safe.activeLow, safe.level) };
     const isSteady = signal.dutyCycle === 0 || signal.dutyCycle === 1;
-    return { kind: isSteady ? "pin" : "toggled", text: gpio.guardCalls(line, physical) };
+    return { kind: isSteady ? "pin" : "toggled", text: (dma ?? gpio).guardCalls(line, physical) };
   }
 
   return {
@@ -50,8 +61,8 @@ export function gpiodHardware(
     pwm: combinedPwm({
       hardware: hardwarePwm,
       software: softwarePwm(
-        { gpio, switcher: threadSwitcher({ ...components, gpio }) },
-        { lines: freeLines(header) },
+        { gpio, switcher: dma ?? thread },
+        { lines: freeLines(header), hasDma: dma !== undefined },
       ),
     }),
     i2c: linuxI2c({ buses: i2cBuses }),

@@ -11,6 +11,7 @@ const PROGRAMS = {
   "apps-program": "peer/src/helper/apps.ts",
   card: "peer/src/card/main.ts",
   "apt-keys": "peer/src/helper/apt-keys.ts",
+  "dma-program": "packages/core/hardware/src/pigpio/dma-program.ts",
 } as const;
 
 /** Makes NAME.mjs for each program. */

@@ -58,7 +58,13 @@ describe.skipIf(skipWithout(capabilities.otherProcessor))("the package for the o
       const emulated = [...emulator, join(program, "node")];
       // Loaded from a neighbouring file, so that they are resolved as the peer resolves them.
       const [level] = globSync("chunks/prebuilds/*/*.node", { cwd: program });
-      const parts = JSON.stringify(["i2c-bus", "spi-device", "koffi", `./${level}`]);
+      const parts = JSON.stringify([
+        "i2c-bus",
+        "spi-device",
+        "koffi",
+        "pigpio/build/Release/pigpio.node",
+        `./${level}`,
+      ]);
       const loader = join(program, "load.cjs");
       writeFileSync(loader, `for (const name of ${parts}) require(name);`);
       await succeed(...emulated, loader);

@@ -96,7 +96,6 @@ function lines() {
     },
     { name: "connections a peer", colour: "#7b3fa0", valueOf: (one: Measurements) => one.connectionsMean },
     { name: "memory, MB a peer", colour: "#b0203a", valueOf: (one: Measurements) => one.memoryMb },
-    { name: "mDNS, packets/s", colour: "#00838f", valueOf: (one: Measurements) => one.multicast.mean },
   ];
 }
 

@@ -35,8 +35,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("stock @libp2p/mdns", () =
     const isFind = (line: string) => line.includes("Found a peer by mDNS");
     const line = await waitFor("the member finds a peer", () => member.log.split("\n").find(isFind));
     const peer = printed[0]?.id;
-    const addresses = STOCK_ADDRESSES.map((address) => `${address}/p2p/${peer}`);
-    expect(JSON.parse(line)).toMatchObject({ peer, addresses });
+    expect(JSON.parse(line)).toMatchObject({ peer, addresses: STOCK_ADDRESSES });
   });
 });
 

@@ -141,6 +141,14 @@ export class Host {
     this.#ip("route", "add", "default", "via", ROUTER, "dev", DEVICE);
   }
 
+  /** Adds a second interface, which has the default route and leads to no other host. @param address in a /24 network */
+  addUplink(address: string): void {
+    this.#ip("link", "add", "wlan0", "up", "type", "veth", "peer", "name", "uplink0");
+    this.#ip("link", "set", "uplink0", "up");
+    this.#ip("addr", "add", `${address}/24`, "dev", "wlan0");
+    this.#ip("route", "add", "default", "via", address.replace(/\d+$/, "254"), "dev", "wlan0");
+  }
+
   /**
    * Gives this host's place on the network, with its address, to a virtual machine.
    *
@@ -161,6 +169,13 @@ export class Host {
     this.#ip("-4", "addr", "flush", "dev", DEVICE);
     this.#ip("addr", "add", `${address}/24`, "dev", DEVICE);
     this.#ip("route", "replace", "default", "via", address.replace(/\d+$/, "254"), "dev", DEVICE);
+    this.address = address;
+  }
+
+  /** Replaces the address of a host that has only IPv6. @param address in a /64 network */
+  changeIpv6Address(address: string): void {
+    this.#ip("-6", "addr", "flush", "dev", DEVICE, "scope", "global");
+    this.#ip("addr", "add", `${address}/64`, "dev", DEVICE, "nodad");
     this.address = address;
   }
 

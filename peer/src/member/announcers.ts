@@ -1,28 +1,36 @@
-import { type HostMesh, hostAnnouncer, type Mdns, pageAnnouncer } from "@pi-controller/mesh";
+import type { IdentityCheck } from "@pi-controller/identity";
+import { type HostMesh, hostAnnouncer, type Mdns, type Network, pageAnnouncer } from "@pi-controller/mesh";
 import { announcementsCollection } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { NodeNames } from "@pi-controller/trust";
 import type { Component } from "../context.ts";
 import type { MemberCore } from "./core.ts";
+import type { LocalNode } from "./local-node.ts";
 
 export interface AnnouncerComponents {
   readonly component: Component;
   /** Undefined when mDNS is turned off. */
   readonly multicast: Mdns | undefined;
+  readonly network: Pick<Network, "observe">;
   readonly core: Pick<MemberCore, "documents" | "membership" | "trust">;
   readonly names: NodeNames;
   readonly apiUrls: () => readonly string[];
+  /** Called only after the member is assembled. */
+  readonly identity: () => Pick<IdentityCheck, "meet">;
 }
 
 /** Creates the services that announce this member's web UI and the mesh's host name over mDNS. */
-export function createAnnouncers(components: AnnouncerComponents, self: NodeId): readonly Service[] {
-  const { apiUrls, component, core, multicast, names } = components;
+export function createAnnouncers(
+  components: AnnouncerComponents,
+  { runId, self }: Pick<LocalNode, "runId" | "self">,
+): readonly Service[] {
+  const { apiUrls, component, core, identity, multicast, names, network } = components;
   if (multicast === undefined) return [];
   const { trust } = core;
   return [
     pageAnnouncer(
-      { mdns: multicast },
+      { mdns: multicast, network },
       {
         self,
         page: () => ({
@@ -31,7 +39,7 @@ export function createAnnouncers(components: AnnouncerComponents, self: NodeId):
           urls: apiUrls(),
         }),
         observe: (listener) => names.observe(listener),
-        otherPeers: () => trust.view.members.size,
+        duplicates: { run: runId, onFound: (urls) => identity().meet(urls) },
       },
     ),
     hostAnnouncer(

@@ -27,13 +27,11 @@ export interface NetworkingComponents {
   readonly openNetwork: Platform["openNetwork"] | undefined;
   /** Limit on inbound connections. */
   readonly maxConnections: number;
-  readonly node: Pick<LocalNode, "gater" | "privateKey" | "runId" | "self" | "trust">;
+  readonly node: Pick<LocalNode, "gater" | "privateKey" | "self" | "trust">;
   /** Called only after the member is assembled. */
-  readonly identity: () => Pick<IdentityCheck, "introduction" | "meet">;
+  readonly identity: () => Pick<IdentityCheck, "introduction">;
   /** Called only after the member is assembled. */
   readonly members: () => RelayMembers;
-  /** Called before the API listens, too. */
-  readonly apiUrls: () => readonly string[];
 }
 
 /** How a member finds and reaches other peers. The mDNS parts are undefined when mDNS is turned off. */
@@ -53,8 +51,8 @@ export interface Networking {
 
 /** Creates a member's libp2p network and mDNS discovery. Opens no sockets. */
 export function createNetworking(config: Config, components: NetworkingComponents): Networking {
-  const { apiUrls, component, identity, members, openNetwork = libp2pNetwork } = components;
-  const { gater, privateKey, runId, self, trust } = components.node;
+  const { component, identity, members, openNetwork = libp2pNetwork } = components;
+  const { gater, privateKey, self, trust } = components.node;
   const networkKey = networkKeyOf(trust);
   const addressBook = new AddressBook();
   const introduction: Introduction = {
@@ -90,14 +88,7 @@ export function createNetworking(config: Config, components: NetworkingComponent
   const multicast = createMulticast(config, component);
   const discovery =
     multicast &&
-    mdnsDiscovery(
-      { ...component("discovery"), mdns: multicast },
-      {
-        self,
-        tags: () => [discoveryTag(networkKey)],
-        duplicates: { run: runId, urls: apiUrls, onFound: (urls) => identity().meet(urls) },
-      },
-    );
+    mdnsDiscovery({ ...component("discovery"), mdns: multicast }, { self, tag: discoveryTag(networkKey) });
   const pending = multicast && pendingDiscovery({ ...component("discovery"), mdns: multicast }, { self });
   return {
     network,

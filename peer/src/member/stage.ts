@@ -118,7 +118,6 @@ export class MemberStage implements Stage {
       node,
       identity: () => this.#identity(),
       members: () => this.#core.meshNodes,
-      apiUrls: () => this.#expectedApiUrls(),
     });
     const storage = createStorage(config, { component, nodeClock: node.trust.clock }, disk);
     this.#monitors = createMonitors(
@@ -143,7 +142,7 @@ export class MemberStage implements Stage {
   async start(signal: AbortSignal): Promise<void> {
     const { log, memory, version } = this.#context;
     const { bootEpoch, self } = this.#node;
-    const { discovery, network } = this.#networking;
+    const { network } = this.#networking;
     const logger = log.component("peer");
     const dataDirectory = this.#config.dataDir;
     logger.info({ peer: self, version, bootEpoch, dataDirectory, memoryProfile: memory.name }, "Starting");
@@ -152,8 +151,6 @@ export class MemberStage implements Stage {
     await startAll(this.#services, signal);
     this.#phase = "serving";
     this.#started.resolve();
-    // With port 0, the first announcement could not include the API's URLs.
-    if (this.#config.port === 0) discovery?.retag();
     logger.info({ url: this.url(), addresses: network.status().addresses }, `Serving ${this.url()}`);
   }
 
@@ -186,11 +183,13 @@ export class MemberStage implements Stage {
       {
         component: this.#context.component,
         multicast: this.#networking.multicast,
+        network: this.#networking.network,
         core,
         names: core.security.names,
         apiUrls: () => this.#apiUrls(),
+        identity: () => this.#identity(),
       },
-      this.#node.self,
+      this.#node,
     );
     return [
       this.#spillFiles,

@@ -1,9 +1,8 @@
 import { restorationCollection } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { TestMesh } from "@pi-controller/feature/testing";
-import { type Mdns, pageAnnouncer } from "@pi-controller/mesh";
-import { SimulatedMulticast } from "@pi-controller/mesh/simulated";
-import { seededRandom } from "@pi-controller/runtime";
+import { pageAnnouncer } from "@pi-controller/mesh";
+import { TopicNetwork } from "@pi-controller/mesh/simulated";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { HOUR_MS, MINUTE_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
@@ -20,17 +19,15 @@ async function setUp(more: { readonly rekeyingNode?: string } = {}) {
   const restoration = { meshName: "Home", madeAt: new Date(0).toISOString(), nodes: [OLD], ...more };
   await mesh.collection(restorationCollection).put("mesh", restoration);
   const clock = new VirtualClock();
-  const network = new SimulatedMulticast({ clock, random: seededRandom(1) });
-  const mdns: Pick<Mdns, "speak"> = { speak: (topic) => network.speak(topic, "10.0.0.2") };
-  const watch = formerMeshWatch({ clock, mdns, mesh, memberCount: () => 1 });
+  const network = new TopicNetwork(clock);
+  const watch = formerMeshWatch({ clock, mdns: network.machine("10.0.0.2"), mesh });
   async function boot(self: string) {
-    const talks: ReturnType<SimulatedMulticast["speak"]>[] = [];
-    const speak: Mdns["speak"] = (topic) => (talks[0] = network.speak(topic, "10.0.0.3"));
+    const mdns = network.machine("10.0.0.3");
     const page = () => ({ nodeName: "pi-a", meshName: "Home", urls: ["https://10.0.0.3:8443"] });
-    const announcer = pageAnnouncer({ mdns: { speak } }, { self, page });
+    const announcer = pageAnnouncer({ mdns, network: { observe: () => () => {} } }, { self, page });
     await announcer.start(signal);
     await clock.advance(5_000);
-    return { stop: () => announcer.stop(), losePower: () => talks[0]?.cut() };
+    return { stop: () => announcer.stop(), losePower: () => mdns.cut() };
   }
   return { boot, clock, watch };
 }

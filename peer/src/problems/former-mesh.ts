@@ -10,7 +10,6 @@ export interface FormerMeshComponents {
   readonly clock: Clock;
   readonly mdns: Pick<Mdns, "speak">;
   readonly mesh: ReadonlyDocument;
-  readonly memberCount: () => number;
 }
 
 export interface FormerMeshWatch extends Service {
@@ -21,11 +20,8 @@ export interface FormerMeshWatch extends Service {
  * Reports the nodes of the mesh that this one was restored from, while they run on the local network. Anyone there can forge
  * their announcements, so the problem is not critical, and sends nobody to log in at the announced page.
  */
-export function formerMeshWatch({ clock, mdns, memberCount, mesh }: FormerMeshComponents): FormerMeshWatch {
-  const watch = pageWatch(
-    { clock, mdns },
-    { isWatched: (node) => formerMeshNodes(mesh).includes(node), peerCount: memberCount },
-  );
+export function formerMeshWatch({ clock, mdns, mesh }: FormerMeshComponents): FormerMeshWatch {
+  const watch = pageWatch({ clock, mdns }, { isWatched: (node) => formerMeshNodes(mesh).includes(node) });
   return {
     ...watch,
     problems: () =>

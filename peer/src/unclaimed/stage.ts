@@ -205,7 +205,7 @@ class UnclaimedStage implements Stage {
     const urls = () => apiUrlsOf(this.#network.status().addresses, this.ports().port);
     const page = () => ({ nodeName: this.#config.name, meshName: null, urls: urls() });
     return [
-      pageAnnouncer({ mdns: multicast }, { self, page }),
+      pageAnnouncer({ mdns: multicast, network: this.#network }, { self, page }),
       hostAnnouncer({ ...this.#context.component("discovery"), mdns: multicast }, { self, urls }),
     ];
   }

@@ -43,7 +43,7 @@ export function createBackups(
 }
 
 /** Looks out for the nodes of the mesh that this one was restored from. Other meshes never load it. */
-export function createFormerMesh({ component, documents, multicast, trust }: Member): Feature {
+export function createFormerMesh({ component, documents, multicast }: Member): Feature {
   if (multicast === undefined) return {};
   const { clock, logger } = component("discovery");
   const published = () => documents.mesh.collection(restorationCollection);
@@ -52,8 +52,7 @@ export function createFormerMesh({ component, documents, multicast, trust }: Mem
     { logger, published, isStored: () => false },
     async () => {
       const { formerMeshWatch } = await import("../problems/former-mesh.ts");
-      const memberCount = () => trust.view.members.size;
-      return formerMeshWatch({ clock, mdns: multicast, memberCount, mesh: documents.mesh });
+      return formerMeshWatch({ clock, mdns: multicast, mesh: documents.mesh });
     },
   );
   return { services: [watch], problems: { current: () => watch.loaded?.problems() ?? [] } };

@@ -7,7 +7,6 @@ import type { SimulatedMachine } from "../../simulation/world/simulated-machine.
 import { World } from "../../simulation/world/world.ts";
 import { countSignatures } from "./count-signatures.ts";
 import { type Measurements, planFor } from "./measurements.ts";
-import { measureMulticast } from "./multicast.ts";
 import { trustMb } from "./own-trust.ts";
 import { prepareDisks } from "./prepared-disks.ts";
 import { bytesOf } from "./table.ts";
@@ -77,7 +76,6 @@ const result: Measurements = {
   startCpuSeconds,
   memoryMb,
   trustMb: ownTrustMb,
-  multicast: await measureMulticast(peers),
   connectionsMean: open.reduce((sum, count) => sum + count, 0) / open.length,
   connectionsMax: Math.max(...open),
   ...traffic,

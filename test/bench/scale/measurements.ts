@@ -1,4 +1,3 @@
-import type { MulticastLoad } from "./multicast.ts";
 import type { TrafficRates } from "./traffic.ts";
 
 /** What was measured in one mesh. Times are of the simulated clock. */
@@ -14,7 +13,6 @@ export interface Measurements extends TrafficRates {
   /** With `trustMb`. */
   readonly memoryMb: number;
   readonly trustMb: number;
-  readonly multicast: MulticastLoad;
   readonly connectionsMean: number;
   readonly connectionsMax: number;
   /** Without checking signatures, which is done once for all peers. */

@@ -41,8 +41,6 @@ const rows: readonly Row[] = [
     row(`${NAMES[protocol]}: kB a peer and second`, 2, (m) => m.rates[protocol].bytes / 1_000),
   ]),
   row("all together: kB a peer and second", 2, (m) => bytesOf(m) / 1_000),
-  row("mDNS packets a second that everybody hears", 2, (m) => m.multicast.mean),
-  row("the same in the worst second", 0, (m) => m.multicast.most),
   row("memory a peer, MB", 2, (m) => m.memoryMb),
   row("of that, who belongs to the mesh, MB", 2, (m) => m.trustMb),
   row("mesh document, kB", 0, (m) => m.meshBytes / 1_000),

@@ -11,11 +11,11 @@ export {
 } from "./connector/join.ts";
 export { FULL_MESH_SIZE, neighbours } from "./connector/neighbours.ts";
 export { directGossip } from "./direct-gossip.ts";
+export { discoveryTag } from "./discovery/discovery-tag.ts";
 export { type HostMesh, hostAnnouncer } from "./discovery/host-announcer.ts";
 export { type Mdns, mdns } from "./discovery/mdns.ts";
 export { mdnsDiscovery } from "./discovery/mdns-discovery.ts";
 export { pageAnnouncer } from "./discovery/pages.ts";
-export { discoveryTag } from "./discovery/peer-records.ts";
 export {
   type PendingAnnouncer,
   type PendingChange,

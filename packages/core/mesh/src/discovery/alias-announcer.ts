@@ -2,7 +2,8 @@ import { isLinkLocal } from "./interfaces.ts";
 import type { MdnsTopic } from "./mdns-topic.ts";
 
 /** Nobody browses it; an announcement needs a service. */
-const ALIAS_SERVICE = "_pic-alias._tcp.local";
+const ALIAS_TYPE = "pic-alias";
+const HTTPS_PORT = 443;
 
 /**
  * The topic that makes a further host name resolve to this machine, on each network with its addresses there.
@@ -20,7 +21,7 @@ export function aliasTopic(host: string, sharedAddresses: () => readonly string[
       );
       if (local.loopback || addresses.length === 0) return undefined;
       const instance = host.slice(0, host.indexOf("."));
-      return { service: ALIAS_SERVICE, instance, texts: [`host=${host}`], host: { name: host, addresses } };
+      return { type: ALIAS_TYPE, instance, port: HTTPS_PORT, texts: {}, host: { name: host, addresses } };
     },
   };
 }

@@ -1,10 +1,13 @@
-import { silentLogger, sleep } from "@pi-controller/runtime";
-import { type LocalInterface, originsOn } from "./interfaces.ts";
-import { type MdnsComponents, type MdnsOptions, mdns } from "./mdns.ts";
-import type { MdnsTopic, ReceivedAnnouncement } from "./mdns-topic.ts";
-import { PAGE_SERVICE, type Page, pageOf } from "./pages.ts";
+import { lastingInterfaces, sleep } from "@pi-controller/runtime";
+import { Browser } from "./browser.ts";
+import { type LocalInterface, usableInterfaces } from "./interfaces.ts";
+import { createLink } from "./link.ts";
+import type { MdnsComponents } from "./mdns.ts";
+import type { MdnsTopic } from "./mdns-topic.ts";
+import { explainMulticastError } from "./multicast-errors.ts";
+import { PAGE_TYPE, type Page, pageOf } from "./pages.ts";
 
-interface Options extends MdnsOptions {
+interface Options {
   /** How long to listen. */
   readonly forMs: number;
 }
@@ -17,36 +20,41 @@ export interface FoundPages {
 
 /** Bounded, because announcements can be forged. */
 const MAX_PAGES = 1_000;
+const MAX_URLS_OF_PAGE = 32;
 
 /** Browses the local networks for peers' web pages. The results are unauthenticated. */
 export async function browsePages(
-  components: Omit<MdnsComponents, "logger">,
-  { forMs, ...options }: Options,
+  { clock, interfaces = lastingInterfaces, random }: Omit<MdnsComponents, "logger">,
+  { forMs }: Options,
 ): Promise<FoundPages> {
   const pages = new Map<string, Page>();
+  const problems = new Set<string>();
   const topic: MdnsTopic = {
-    browsed: () => [PAGE_SERVICE],
-    asksSecond: () => true,
-    heard({ texts, ttlSeconds }: ReceivedAnnouncement, local: LocalInterface) {
-      const page = pageOf(texts, (urls) => originsOn(local, urls));
+    browsed: { type: PAGE_TYPE },
+    heard({ texts, ttlSeconds }, local) {
+      const page = pageOf(texts, local);
       if (page === undefined || pages.size >= MAX_PAGES) return;
       const key = JSON.stringify([page.nodeName, page.meshName]);
+      // Users are shown the first URL, and more of their machines can reach an IPv4 address.
+      const urls = [...new Set([...(pages.get(key)?.urls ?? []), ...page.urls])]
+        .sort((one, other) => Number(one.includes("[")) - Number(other.includes("[")))
+        .slice(0, MAX_URLS_OF_PAGE);
       if (ttlSeconds === 0) pages.delete(key);
-      else pages.set(key, { ...page, urls: [...new Set([...(pages.get(key)?.urls ?? []), ...page.urls])] });
+      else pages.set(key, { ...page, urls });
     },
   };
-  const spoken = mdns({ ...components, logger: silentLogger }, options);
-  const talk = spoken.speak(topic);
-  await spoken.start(new AbortController().signal);
-  try {
-    await sleep(components.clock, forMs);
-    const failed = spoken.status().filter(({ status }) => status === "failed");
-    return {
-      pages: [...pages.values()],
-      problems: [...new Set(failed.map((entry) => `${entry.interface}: ${entry.reason}`))],
+
+  async function browse(local: LocalInterface): Promise<void> {
+    const noteResult = (error: unknown) => {
+      if (error !== undefined) problems.add(`${local.name}: ${explainMulticastError(error)}`);
     };
-  } finally {
-    await talk.end();
-    await spoken.stop();
+    const link = createLink(clock, local, () => false);
+    const browser = await Browser.open({ clock, random, onSent: noteResult }, link).catch(noteResult);
+    browser?.add(topic);
+    await sleep(clock, forMs);
+    await browser?.close();
   }
+
+  await Promise.all(usableInterfaces(interfaces()).map(browse));
+  return { pages: [...pages.values()], problems: [...problems] };
 }

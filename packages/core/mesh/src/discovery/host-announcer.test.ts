@@ -1,15 +1,9 @@
-import { createSocket } from "node:dgram";
-import { Emitter, seededRandom, silentLogger } from "@pi-controller/runtime";
+import { Emitter, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
-import { decode, encode, type Packet } from "dns-packet";
-import { afterEach, describe, expect, it } from "vitest";
-import { freePort, start, startMachine, stopAllStarted } from "../testing/mdns-fixture.ts";
-import { SimulatedMulticast } from "../testing/simulated-multicast.ts";
+import { describe, expect, it } from "vitest";
+import { TopicNetwork } from "../testing/topic-network.ts";
 import { answeringMember, hostAnnouncer, yieldsTo } from "./host-announcer.ts";
-import type { MdnsTopic } from "./mdns-topic.ts";
-
-afterEach(stopAllStarted);
 
 const HOST = "pi-controller.local";
 
@@ -34,20 +28,10 @@ describe("yieldsTo", () => {
   });
 });
 
-/** A local network with peers, and a resolver that caches responses as specified in RFC 6762. */
+/** A local network with peers. */
 function network() {
   const clock = new VirtualClock();
-  const random = seededRandom(7);
-  const multicast = new SimulatedMulticast({ clock, random });
-  const answers = new Map<string, number>();
-  multicast.listen((packet) => {
-    for (const answer of packet.answers ?? []) {
-      if (answer.type !== "A" || answer.name !== HOST) continue;
-      if (answer.flush) answers.clear();
-      if (answer.ttl === 0) answers.delete(answer.data);
-      else answers.set(answer.data, clock.monotonic() + (answer.ttl ?? 0) * 1_000);
-    }
-  });
+  const lan = new TopicNetwork(clock);
   /** Members of one mesh, which learn of each other's presence immediately. */
   const mesh = () => {
     const alive = new Map<NodeId, string>();
@@ -56,13 +40,9 @@ function network() {
   };
   const add = async (id: NodeId, address: string, of?: ReturnType<typeof mesh>) => {
     const urls = [`https://${address}:8080`];
-    let talk: ReturnType<typeof multicast.speak> | undefined;
-    const speak = (topic: MdnsTopic) => {
-      talk = multicast.speak(topic, address);
-      return talk;
-    };
+    const mdns = lan.machine(address);
     const announcer = hostAnnouncer(
-      { clock, logger: silentLogger, mdns: { speak } },
+      { clock, logger: silentLogger, mdns },
       {
         self: id,
         urls: () => urls,
@@ -82,10 +62,10 @@ function network() {
     await announcer.start(new AbortController().signal);
     return {
       /** As with `mdns: false`: the peer stays known to the mesh. */
-      mute: () => talk?.cut(),
+      mute: () => mdns.cut(),
       /** The mesh notices the failure, but no mDNS goodbye is sent. */
       pullPlug: () => {
-        talk?.cut();
+        mdns.cut();
         of?.alive.delete(id);
         of?.changes.emit();
       },
@@ -98,7 +78,7 @@ function network() {
   };
   const found = async (afterMs = 5_000) => {
     await clock.advance(afterMs);
-    return [...answers].filter(([, untilMs]) => untilMs > clock.monotonic()).map(([address]) => address);
+    return lan.resolve(HOST);
   };
   return { add, found, mesh };
 }
@@ -158,42 +138,5 @@ describe("hostAnnouncer", () => {
     member.pullPlug();
     await found(140_000);
     expect(await found()).toEqual(["10.0.0.1"]);
-  });
-});
-
-describe("a query from a port other than mDNS's", () => {
-  it("gets a unicast response, as phones expect", async () => {
-    const port = await freePort();
-    const machine = await startMachine(port);
-    const addresses = ["127.0.0.1"];
-    const topic: MdnsTopic = {
-      longestQuestionIntervalMs: 60_000,
-      browsed: () => [],
-      announced: () => ({
-        service: "_x._tcp.local",
-        instance: "x",
-        texts: [],
-        host: { name: HOST, addresses },
-      }),
-      heard: () => {},
-      knownCount: () => 0,
-    };
-    await start({
-      name: "topic",
-      start: async () => void machine.mdns.speak(topic),
-      stop: async () => {},
-    });
-    const socket = createSocket("udp4");
-    const answer = new Promise<Packet>((resolve) => socket.once("message", (data) => resolve(decode(data))));
-    await new Promise<void>((resolve) => socket.bind(0, "127.0.0.1", resolve));
-    const questions = [{ name: "Pi-Controller.local", type: "A" }] as const;
-    socket.send(encode({ type: "query", id: 77, questions: [...questions] }), port, "127.0.0.1");
-    const { id, answers, questions: repeated } = await answer;
-    socket.close();
-    expect({ id, repeated, answers }).toMatchObject({
-      id: 77,
-      repeated: questions,
-      answers: [{ name: HOST, type: "A", ttl: 10, flush: false, data: "127.0.0.1" }],
-    });
   });
 });

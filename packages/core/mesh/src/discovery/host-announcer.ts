@@ -1,12 +1,12 @@
 import { RecentMap, repeat, type Service, type Unsubscribe } from "@pi-controller/runtime";
 import { MESH_HOST_NAME, type NodeId } from "@pi-controller/schema";
-import { type LocalInterface, originsOn } from "./interfaces.ts";
-import { TTL_SECONDS, valueOf } from "./mdns-records.ts";
+import { type LocalInterface, originsOn, portOfUrl } from "./interfaces.ts";
 import {
   type Announcement,
   type MdnsTopic,
   type ReceivedAnnouncement,
   type TopicComponents,
+  TTL_SECONDS,
   topicService,
 } from "./mdns-topic.ts";
 
@@ -26,20 +26,18 @@ interface Options {
   readonly mesh?: HostMesh;
 }
 
-/** The service under which peers announce that they answer for the host name. */
-const HOST_SERVICE = "_pic-host._tcp.local";
+/** The service type under which peers announce that they answer for the host name. */
+const HOST_TYPE = "pic-host";
 /** Long enough to hear a peer that already answers: two queries and their responses. */
 const LISTEN_MS = 2_500;
 /** Polling is needed because addresses change and peers go silent without notice. */
 const LOOK_INTERVAL_MS = 10_000;
-/** Half the record TTL, so that the claim of a peer that still answers never expires. */
-const LONGEST_QUESTION_INTERVAL_MS = (TTL_SECONDS * 1_000) / 2;
 /**
  * Grace period after a goodbye, so that a member of the same mesh, or the restarted peer, gets the name
  * first.
  */
 const SUCCESSION_MS = 5_000;
-/** The elected member announces itself at once. If it is silent this long, it is assumed not to run mDNS. */
+/** The elected member announces itself within seconds. If it is silent this long, it is assumed not to run mDNS. */
 const PATIENCE_MS = 15_000;
 /** Per network. Bounded, because claims can be forged. */
 const MAX_CLAIMS = 64;
@@ -103,14 +101,9 @@ export function yieldsTo(self: Claim & { readonly isAnswering: boolean }, other:
  */
 export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }: Options): Service {
   const { clock, logger } = components;
-  /** Keyed by interface name. */
+  /** Keyed by interface name and IP family. */
   const places = new Map<string, Place>();
-  const topic: MdnsTopic = {
-    longestQuestionIntervalMs: LONGEST_QUESTION_INTERVAL_MS,
-    browsed: () => [HOST_SERVICE],
-    announced,
-    heard,
-  };
+  const topic: MdnsTopic = { browsed: { type: HOST_TYPE }, announced, heard };
   const { refresh, ...service } = topicService("host-announcer", components, topic, (subscriptions) => {
     if (mesh !== undefined) subscriptions.add(mesh.observe(refresh));
     const onError = (error: unknown) =>
@@ -128,20 +121,21 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
       const message = isAnswering
         ? "Started answering for the mesh's host name"
         : "Stopped answering for the mesh's host name";
-      logger.info({ interface: local.name, hostName: MESH_HOST_NAME }, message);
+      logger.info({ interface: local.name, family: local.family, hostName: MESH_HOST_NAME }, message);
     }
     place.isAnswering = isAnswering;
     if (!isAnswering) return undefined;
     return {
-      service: HOST_SERVICE,
+      type: HOST_TYPE,
       instance: self,
-      texts: [`id=${self}`, ...(mesh === undefined ? [] : ["m=1"])],
+      port: portOfUrl(urls()[0] as string),
+      texts: { id: self, m: mesh === undefined ? undefined : "1" },
       host: { name: MESH_HOST_NAME, addresses },
     };
   }
 
   function heard({ texts, ttlSeconds }: ReceivedAnnouncement, local: LocalInterface): void {
-    const id = valueOf("id", texts);
+    const id = texts["id"];
     if (id === undefined || id === self) return;
     const { claims, silent } = placeOf(local);
     silent.delete(id);
@@ -149,7 +143,7 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
     const isNew = (claims.get(id)?.untilMs ?? 0) <= nowMs;
     if (isNew && ttlSeconds === 0) return;
     const lifeMs = ttlSeconds === 0 ? SUCCESSION_MS : Math.min(ttlSeconds, TTL_SECONDS) * 1_000;
-    claims.set(id, { id, isMember: valueOf("m", texts) !== undefined, untilMs: nowMs + lifeMs });
+    claims.set(id, { id, isMember: texts["m"] !== undefined, untilMs: nowMs + lifeMs });
     if (isNew) refresh();
   }
 
@@ -178,13 +172,14 @@ export function hostAnnouncer(components: TopicComponents, { mesh, self, urls }:
   }
 
   function placeOf(local: LocalInterface): Place {
-    const place = places.get(local.name) ?? {
+    const key = `${local.name} ${local.family}`;
+    const place = places.get(key) ?? {
       sinceMs: clock.monotonic(),
       claims: new RecentMap<NodeId, Heard>(MAX_CLAIMS),
       isAnswering: false,
       silent: new Set<NodeId>(),
     };
-    places.set(local.name, place);
+    places.set(key, place);
     return place;
   }
 }

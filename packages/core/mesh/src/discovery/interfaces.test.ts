@@ -1,6 +1,6 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { describe, expect, it } from "vitest";
-import { dialableOn, isFrom, type LocalInterface, originsOn, usableInterfaces } from "./interfaces.ts";
+import { dialableOn, type LocalInterface, originsOn, subnetMatcher, usableInterfaces } from "./interfaces.ts";
 
 function info(
   address: string,
@@ -19,14 +19,13 @@ const ETHERNET: LocalInterface = {
   addresses: ["192.168.1.7", "fe80::7", "fd00::7", "2001:db8::7"],
   loopback: false,
   networks: ["192.168.1.7/24"],
-  isSecond: false,
+  infos: [],
 };
 const ETHERNET_IPV6: LocalInterface = {
   ...ETHERNET,
   family: "IPv6",
   address: "fd00::7",
   networks: ["fd00::7/64", "2001:db8::7/64"],
-  isSecond: true,
 };
 
 describe("usableInterfaces", () => {
@@ -43,8 +42,14 @@ describe("usableInterfaces", () => {
       ["wlan0", "fd00::8", false],
       ["eth0", "fd00::7", false],
     ]);
-    expect([found[1], found[3]]).toEqual([ETHERNET, ETHERNET_IPV6]);
-    expect(found[2]).toMatchObject({ isSecond: false });
+    expect([found[1], found[3]]).toEqual(
+      [ETHERNET, ETHERNET_IPV6].map((local) => ({ ...local, infos: expect.any(Array) })),
+    );
+  });
+
+  it("lists the details of a link's own address first, since ciao uses the first", () => {
+    const found = usableInterfaces({ eth0: [info("10.0.0.1", 24), info("10.0.1.1", 24)] });
+    expect(found.map(({ infos }) => infos[0]?.address)).toEqual(["10.0.0.1", "10.0.1.1"]);
   });
 
   it("returns at most 32, preferring IPv4 on dual-stack interfaces", () => {
@@ -58,14 +63,14 @@ describe("usableInterfaces", () => {
   });
 });
 
-describe("isFrom", () => {
+describe("subnetMatcher", () => {
   it("accepts only source addresses in the interface's network", () => {
-    expect(isFrom(ETHERNET, "192.168.1.200")).toBe(true);
-    expect(isFrom(ETHERNET, "192.168.2.200")).toBe(false);
-    expect(isFrom(ETHERNET, "127.0.0.1")).toBe(false);
-    expect(isFrom(ETHERNET, "fd00::8")).toBe(false);
-    expect(isFrom(ETHERNET_IPV6, "2001:db8::8")).toBe(true);
-    expect(isFrom(ETHERNET_IPV6, "2001:db8:1::8")).toBe(false);
+    expect(subnetMatcher(ETHERNET)("192.168.1.200")).toBe(true);
+    expect(subnetMatcher(ETHERNET)("192.168.2.200")).toBe(false);
+    expect(subnetMatcher(ETHERNET)("127.0.0.1")).toBe(false);
+    expect(subnetMatcher(ETHERNET)("fd00::8")).toBe(false);
+    expect(subnetMatcher(ETHERNET_IPV6)("2001:db8::8")).toBe(true);
+    expect(subnetMatcher(ETHERNET_IPV6)("2001:db8:1::8")).toBe(false);
   });
 });
 

@@ -13,11 +13,8 @@ export interface LocalInterface {
   readonly loopback: boolean;
   /** For example `192.168.1.7/24`. IPv6 may have several. */
   readonly networks: readonly string[];
-  /**
-   * Whether this is the IPv6 side of a dual-stack interface. Dual-stack peers meet over IPv4, so it carries
-   * little traffic.
-   */
-  readonly isSecond: boolean;
+  /** The details of `addresses`, beginning with those of `address`. */
+  readonly infos: readonly NetworkInterfaceInfo[];
 }
 
 export type ReadInterfaces = () => NodeJS.Dict<NetworkInterfaceInfo[]>;
@@ -31,8 +28,13 @@ const MAX_INTERFACES = 32;
  */
 export function usableInterfaces(interfaces: ReturnType<ReadInterfaces>): LocalInterface[] {
   const all = Object.entries(interfaces).map(([name, infos = []]) => ({ name, infos }));
+  // The IPv6 side of a dual-stack interface is the first to be left out.
+  const isSecond = ({ family, infos }: LocalInterface) =>
+    family === "IPv6" && infos.some((info) => info.family === "IPv4");
   const usable = all.flatMap((each) => [...overIpv4(each), ...overIpv6(each)]);
-  return usable.sort((one, other) => Number(one.isSecond) - Number(other.isSecond)).slice(0, MAX_INTERFACES);
+  return usable
+    .sort((one, other) => Number(isSecond(one)) - Number(isSecond(other)))
+    .slice(0, MAX_INTERFACES);
 }
 
 interface Named {
@@ -42,9 +44,10 @@ interface Named {
 
 function overIpv4({ name, infos }: Named): LocalInterface[] {
   const addresses = infos.map(({ address }) => address);
-  return infos.flatMap(({ family, address, cidr, internal: loopback }) => {
+  return infos.flatMap((info) => {
+    const { family, address, cidr, internal: loopback } = info;
     if (family !== "IPv4" || cidr === null) return [];
-    return [{ name, family, address, addresses, loopback, networks: [cidr], isSecond: false }];
+    return [{ name, family, address, addresses, loopback, networks: [cidr], infos: withFirst(info, infos) }];
   });
 }
 
@@ -62,9 +65,13 @@ function overIpv6({ name, infos }: Named): LocalInterface[] {
       addresses: infos.map(({ address }) => address),
       loopback: false,
       networks: dialable.flatMap(({ cidr }) => cidr ?? []),
-      isSecond: infos.some(({ family }) => family === "IPv4"),
+      infos: withFirst(first, infos),
     },
   ];
+}
+
+function withFirst<T>(first: T, all: readonly T[]): T[] {
+  return [first, ...all.filter((each) => each !== first)];
 }
 
 /** For IPv6 only. */
@@ -72,19 +79,16 @@ export function isLinkLocal(address: string): boolean {
   return /^fe[89ab][0-9a-f]:/i.test(address);
 }
 
-/**
- * Whether an address is on one of this interface's subnets. An IPv4 socket receives the packets of all
- * interfaces (IP_MULTICAST_ALL in ip(7)), so without this check each would be answered on all of them.
- */
-export function isFrom(local: LocalInterface, source: string): boolean {
-  if (isIP(source) !== (local.family === "IPv6" ? 6 : 4)) return false;
+/** Tells whether an address is on one of the interface's subnets. */
+export function subnetMatcher(local: LocalInterface): (address: string) => boolean {
+  const version = local.family === "IPv6" ? 6 : 4;
   const family = local.family === "IPv6" ? "ipv6" : "ipv4";
   const subnets = new BlockList();
   for (const text of local.networks) {
     const [network, prefixBits] = text.split("/");
     subnets.addSubnet(network as string, Number(prefixBits), family);
   }
-  return subnets.check(source, family);
+  return (address) => isIP(address) === version && subnets.check(address, family);
 }
 
 /**
@@ -92,12 +96,23 @@ export function isFrom(local: LocalInterface, source: string): boolean {
  * unauthenticated announcement could otherwise name any service that this machine can reach.
  */
 export function originsOn(local: LocalInterface, urls: readonly string[]): readonly string[] {
+  const isInSubnet = subnetMatcher(local);
   return urls.flatMap((text) => {
     const url = URL.parse(text);
-    if (url === null || !isFrom(local, url.hostname.replace(/^\[|\]$/g, ""))) return [];
+    if (url === null || !isInSubnet(url.hostname.replace(/^\[|\]$/g, ""))) return [];
     return /^https?:$/.test(url.protocol) ? [url.origin] : [];
   });
 }
+
+/** The TCP port of an HTTP or HTTPS URL. */
+export function portOfUrl(text: string): number {
+  const { port, protocol } = new URL(text);
+  if (port !== "") return Number(port);
+  return protocol === "https:" ? 443 : 80;
+}
+
+/** How many addresses of a peer are announced or kept: more than a typical machine has. */
+export const MAX_ADDRESSES = 16;
 
 /**
  * This peer's addresses that are dialable through the interface: those in its address family, or else those

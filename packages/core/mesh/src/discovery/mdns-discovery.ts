@@ -1,130 +1,149 @@
-import { Emitter, RateLimiter, RecentMap } from "@pi-controller/runtime";
-import type { NodeId } from "@pi-controller/schema";
-import type { DiscoveredPeer, Discovery } from "../network.ts";
-import { dialableOn, type LocalInterface, originsOn } from "./interfaces.ts";
-import type { Mdns } from "./mdns.ts";
+import type { PeerDiscovery, PeerInfo, Startable } from "@libp2p/interface";
+import type { MulticastDNSComponents } from "@libp2p/mdns";
+import { multiaddr } from "@multiformats/multiaddr";
 import {
-  type Announcement,
-  type MdnsTopic,
-  type ReceivedAnnouncement,
-  type TopicComponents,
-  topicService,
-} from "./mdns-topic.ts";
-import { libp2pTexts, peerOf, peerTexts, runOf, runTexts, serviceOf, urlsAt } from "./peer-records.ts";
+  backoffMs,
+  type Clock,
+  Emitter,
+  type Logger,
+  RateLimiter,
+  RecentMap,
+  SerialQueue,
+  SingleTimer,
+  Subscriptions,
+} from "@pi-controller/runtime";
+import { multiaddrTextSchema, type NodeId } from "@pi-controller/schema";
+import { withoutPeerId } from "../libp2p/dial-plan.ts";
+import { silentLibp2pLogger } from "../libp2p/silent-logger.ts";
+import type { DiscoveredPeer, Discovery } from "../network.ts";
+import { dialableOn, MAX_ADDRESSES } from "./interfaces.ts";
+import { type Link, multicastOptions } from "./link.ts";
+import type { Mdns } from "./mdns.ts";
+import { serviceName } from "./mdns-topic.ts";
+
+interface Components {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Must be stopped after this service. */
+  readonly mdns: Pick<Mdns, "links" | "observeLinks" | "status">;
+}
 
 interface Options {
   readonly self: NodeId;
-  /**
-   * The mesh's discovery tags (see `discoveryTag`), newest first. Only the newest is announced, but all are
-   * browsed. If empty, nothing is announced or queried.
-   */
-  readonly tags: () => readonly string[];
-  /** Detects another machine with this peer's identity. */
-  readonly duplicates?: DuplicateIdentityOptions;
+  /** The mesh's `discoveryTag`. */
+  readonly tag: string;
 }
 
-export interface DuplicateIdentityOptions {
-  /** Identifies this run of the process. */
-  readonly run: string;
-  /** The URLs of this peer's API. */
-  readonly urls: () => readonly string[];
-  /** Called with the API URLs of a machine that announces this peer's identity with another run id. They are unverified. */
-  readonly onFound: (urls: readonly string[]) => void;
-}
-
-export interface MdnsDiscovery extends Discovery {
-  /** Call when `tags` changes. Sends a goodbye for the old tag and queries the new ones at once. */
-  retag(): void;
-}
-
+/** Every peer answers every query, so queries are rare. A peer that starts queries at once, and answers its own query too. */
+const QUERY_INTERVAL_MS = 10 * 60_000;
+/** That first query can be lost, and the library repeats it only when it is restarted. */
+const RESTART_BACKOFF = { initialMs: 1_000, maximumMs: 30_000 } as const;
 /** A warning is logged if no peer is found within this time. */
 const PATIENCE_MS = 15_000;
-/** A peer expires after this long without an announcement. */
-const PEER_LIFETIME_MS = 20 * 60_000;
-const MAX_PEERS = 5_000;
+const MAX_LOGGED_PEERS = 5_000;
 /** Anyone on the LAN can see the tag and forge peers. */
 const LOG_RATE = { perSecond: 1, burst: 100, maxSenders: 1 } as const;
 
-/** Finds the peers of one mesh on the local network, by multicast DNS. */
-export function mdnsDiscovery(
-  { clock, logger, mdns }: TopicComponents & { readonly mdns: Mdns },
-  { self, tags, duplicates }: Options,
-): MdnsDiscovery {
-  const events = new Emitter<DiscoveredPeer>((error) =>
-    logger.error({ error }, "A discovery listener failed"),
-  );
-  /** When each peer was last seen, oldest first. */
-  const lastHeardMs = new RecentMap<NodeId, number>(MAX_PEERS);
-  const rate = new RateLimiter(LOG_RATE);
+/** Finds the peers of one mesh on the local network, with one instance of `@libp2p/mdns` for each link. */
+export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }: Options): Discovery {
+  const onError = (error: unknown) => logger.error({ error }, "Peer discovery failed");
+  const events = new Emitter<DiscoveredPeer>(onError);
+  const logged = new RecentMap<NodeId, true>(MAX_LOGGED_PEERS);
+  const logRate = new RateLimiter(LOG_RATE);
+  const subscriptions = new Subscriptions();
+  const queue = new SerialQueue();
+  const restartTimer = new SingleTimer(clock, restart);
+  let instances: readonly Startable[] = [];
   let ownAddresses: readonly string[] = [];
-  const topic: MdnsTopic = {
-    browsed: () => tags().map(serviceOf),
-    announced,
-    heard,
-    knownCount,
-    // Members tell a newcomer of all others.
-    answersAtLeisure: true,
-    // Connected members learn of others from each other. A peer that has found none may be among IPv6-only
-    // peers.
-    asksSecond: () => knownCount() === 0,
-  };
-  const { refresh, ...service } = topicService("discovery", { mdns }, topic, (subscriptions) =>
-    subscriptions.add(clock.setTimer(sayWhetherAlone, PATIENCE_MS)),
-  );
+  let unansweredStarts = 0;
+  let isRunning = false;
   return {
-    ...service,
+    name: "discovery",
+    async start() {
+      isRunning = true;
+      subscriptions.add(
+        mdns.observeLinks(onChange),
+        clock.setTimer(sayWhetherAlone, PATIENCE_MS),
+        restartTimer,
+      );
+      onChange();
+    },
+    async stop() {
+      isRunning = false;
+      subscriptions.end();
+      await queue.run(stopInstances);
+    },
     announce(addresses) {
       ownAddresses = addresses;
-      refresh();
+      onChange();
     },
-    retag: refresh,
     observe: (listener) => events.on(listener),
     status: () => mdns.status(),
   };
 
-  function announced(local: LocalInterface): Announcement | undefined {
-    const [newest] = tags();
-    const addresses = dialableOn(local, ownAddresses);
-    if (newest === undefined || addresses.length === 0) return undefined;
-    const texts = [
-      ...peerTexts(self, addresses),
-      ...libp2pTexts(self, addresses),
-      ...(duplicates === undefined ? [] : runTexts(duplicates.run, urlsAt(addresses, duplicates.urls()))),
-    ];
-    return { service: serviceOf(newest), instance: self, texts };
+  function onChange(): void {
+    unansweredStarts = 0;
+    if (isRunning) restartTimer.set(0);
   }
 
-  function heard(received: ReceivedAnnouncement, local: LocalInterface): void {
-    const peer = peerOf(received);
-    if (received.ttlSeconds === 0 || peer === undefined) return;
-    if (peer.peer === self) {
-      const { run, urls } = runOf(received);
-      if (duplicates !== undefined && run !== undefined && run !== duplicates.run) {
-        duplicates.onFound(originsOn(local, urls));
-      }
-      return;
-    }
-    const nowMs = clock.monotonic();
-    const isNew = !lastHeardMs.has(peer.peer);
-    lastHeardMs.set(peer.peer, nowMs);
-    if (isNew && rate.take("", nowMs) === 0) {
-      const { name, address } = local;
-      logger.info({ interface: name, address, ...peer }, "Found a peer by mDNS");
-    }
-    events.emit(peer);
+  function restart(): void {
+    queue
+      .run(async () => {
+        const library = await import("@libp2p/mdns");
+        await stopInstances();
+        if (!isRunning) return;
+        restartTimer.ensure(backoffMs(++unansweredStarts, RESTART_BACKOFF));
+        instances = mdns.links().map((link) => createInstance(library.mdns, link));
+        await Promise.all(instances.map(async (instance) => instance.start()));
+      })
+      .catch(onError);
   }
 
-  function knownCount(): number {
-    const oldestMs = clock.monotonic() - PEER_LIFETIME_MS;
-    for (const [peer, heardMs] of lastHeardMs) {
-      if (heardMs >= oldestMs) break;
-      lastHeardMs.delete(peer);
+  async function stopInstances(): Promise<void> {
+    const running = instances;
+    instances = [];
+    await Promise.all(running.map(async (instance) => instance.stop()));
+  }
+
+  function createInstance(factory: typeof import("@libp2p/mdns").mdns, link: Link): Startable {
+    const addresses = dialableOn(link.local, ownAddresses)
+      .slice(0, MAX_ADDRESSES)
+      .map((address) => multiaddr(`${withoutPeerId(address)}/p2p/${self}`));
+    const { ip, ...socketOptions } = multicastOptions(link);
+    const instance = factory({
+      serviceTag: serviceName(`pic-${tag}`),
+      peerName: self,
+      interval: QUERY_INTERVAL_MS,
+      ip,
+      socketOptions,
+      // A global address is fine, since only those of this link are announced.
+      addressFilter: () => true,
+    })({
+      logger: silentLibp2pLogger,
+      addressManager: { getAddresses: () => addresses } as MulticastDNSComponents["addressManager"],
+    }) as PeerDiscovery & Startable;
+    instance.addEventListener("peer", ({ detail }) => onPeer(detail, link));
+    return instance;
+  }
+
+  function onPeer({ id, multiaddrs }: PeerInfo, { local }: Link): void {
+    const peer = id.toString();
+    const addresses = multiaddrs
+      .slice(0, MAX_ADDRESSES)
+      .map(String)
+      .filter((address) => multiaddrTextSchema.safeParse(address).success);
+    if (peer === self || addresses.length === 0) return;
+    // A restart that a change has asked for is still needed.
+    if (unansweredStarts > 0) restartTimer.cancel();
+    if (!logged.has(peer) && logRate.take("", clock.monotonic()) === 0) {
+      logger.info({ interface: local.name, address: local.address, peer, addresses }, "Found a peer by mDNS");
     }
-    return lastHeardMs.size;
+    logged.set(peer, true);
+    events.emit({ peer, addresses });
   }
 
   function sayWhetherAlone(): void {
-    if (lastHeardMs.size > 0 || tags().length === 0) return;
+    if (logged.size > 0) return;
     const working = mdns.status().filter(({ status }) => status === "active");
     const interfaces = working.map((entry) => `${entry.interface} (${entry.address})`).join(", ");
     logger.warn(

@@ -1,50 +1,56 @@
 import { type Clock, type Logger, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { LocalInterface } from "./interfaces.ts";
+import type { Texts } from "./texts.ts";
+
+/** The longest time for which an announcement is believed, whatever its TTL. A machine that loses power sends no goodbye. */
+export const TTL_SECONDS = 120;
+/** At least two queries per TTL, so that one lost packet expires nothing. */
+export const QUERY_INTERVAL_MS = 45_000;
+
+/** The DNS-SD name of a service type, such as `_pic-host._tcp.local`. RFC 6763 section 7 allows a type 15 characters. */
+export function serviceName(type: string): string {
+  return `_${type}._tcp.local`;
+}
 
 /** One instance of a DNS-SD service, with its metadata. */
 export interface Announcement {
-  /** For example `_pic-1a2b3c4d5e._tcp.local`. */
-  readonly service: string;
-  /** First label of the instance's name: 63 bytes at most. */
+  /** For example `pic-host`. */
+  readonly type: string;
+  /** 63 bytes at most. It gets a number if another machine has it. */
   readonly instance: string;
-  /** The TXT strings, such as `id=...`. Those over 255 bytes are omitted. */
-  readonly texts: readonly string[];
-  /** A host name that the peer also answers for, with all its addresses on the interface. */
+  readonly port: number;
+  readonly texts: Texts;
+  /** A host name that the peer also answers for, with its addresses on the interface. */
   readonly host?: { readonly name: string; readonly addresses: readonly string[] };
 }
 
 /** A received announcement of one instance. Unauthenticated: anyone on the network can forge it. */
 export interface ReceivedAnnouncement {
-  readonly instance: string;
-  readonly texts: readonly string[];
+  readonly texts: Texts;
   /** Time to live in seconds; 0 for a goodbye. */
   readonly ttlSeconds: number;
 }
 
+export interface Browsed {
+  readonly type: string;
+  /** Queries only for this instance. The others are still heard. */
+  readonly instance?: string;
+  /** The interval that queries slow down to. Defaults to `QUERY_INTERVAL_MS`. */
+  readonly intervalMs?: number;
+}
+
 /** One use of multicast DNS: what to query, what to announce and how to handle responses. */
 export interface MdnsTopic {
-  /** The services to query and listen for. Without any, the topic only announces. */
-  browsed?(): readonly string[];
+  readonly browsed?: Browsed;
   /** The announcement for an interface, if any. */
   announced?(local: LocalInterface): Announcement | undefined;
-  /** Called for each announcement of a browsed service. Must not throw. */
+  /** Called for each announcement of the browsed type. Must not throw. */
   heard?(received: ReceivedAnnouncement, local: LocalInterface): void;
-  /** The number of known instances; more make queries less frequent. Defaults to 0. */
-  knownCount?(): number;
-  /** Whether a peer that asks needs only a few of the answers at once. Defaults to false. */
-  readonly answersAtLeisure?: boolean;
-  /** Upper bound on the query interval. Defaults to `MAX_STEADY_INTERVAL_MS`. */
-  readonly longestQuestionIntervalMs?: number;
-  /**
-   * Whether to query over IPv6 on dual-stack interfaces too. That adds only IPv6-only peers, yet all peers
-   * respond. Defaults to false.
-   */
-  asksSecond?(): boolean;
 }
 
 /** A handle to an active topic. */
 export interface MdnsTalk {
-  /** Call when the browsed services or the announcement change. */
+  /** Call when the announcement changes. */
   refresh(): void;
   /** Sends a goodbye and stops. */
   end(): Promise<void>;

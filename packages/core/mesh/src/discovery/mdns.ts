@@ -1,29 +1,21 @@
 import {
   type Clock,
-  errorCode,
-  errorMessage,
+  Emitter,
   type Logger,
   lastingInterfaces,
   type Random,
   repeat,
   type Service,
   type Timer,
+  type Unsubscribe,
 } from "@pi-controller/runtime";
 import type { DiscoveryStatus } from "../network.ts";
+import type { Announcer } from "./announcer.ts";
+import type { Browser } from "./browser.ts";
 import { type LocalInterface, type ReadInterfaces, usableInterfaces } from "./interfaces.ts";
-import { MdnsLink } from "./mdns-link.ts";
+import { createLink, type Link } from "./link.ts";
 import type { MdnsTalk, MdnsTopic } from "./mdns-topic.ts";
-
-const REASONS: Readonly<Record<string, string>> = {
-  EACCES: "this user is not allowed to open the port",
-  EADDRNOTAVAIL: "the address is no longer on this interface",
-  ENODEV: "the interface does not support multicast",
-  ENETUNREACH: "there is no route for multicast over this interface",
-  EHOSTUNREACH: "there is no route for multicast over this interface",
-  ENETDOWN: "the interface is down",
-  EPERM: "a firewall on this machine blocks multicast",
-  ENOBUFS: "no buffer space is available",
-};
+import { explainMulticastError } from "./multicast-errors.ts";
 
 export interface MdnsComponents {
   readonly clock: Clock;
@@ -33,66 +25,77 @@ export interface MdnsComponents {
   readonly interfaces?: ReadInterfaces;
 }
 
-export interface MdnsOptions {
-  /** Defaults to 5353. */
-  readonly port?: number;
-}
-
 interface LinkState {
-  readonly link: MdnsLink;
-  failure: string | undefined;
+  readonly link: Link;
+  /** Undefined while the sockets are closed. */
+  open?: { readonly announcer: Announcer; readonly browser: Browser } | undefined;
+  failure?: string | undefined;
 }
 
-const MDNS_PORT = 5353;
 /** Node reports no changes of interfaces, so they are polled. */
 const RESCAN_INTERVAL_MS = 5_000;
 
-/** Multicast DNS on every interface of this machine. All topics share one socket per interface and IP family. */
+/** Multicast DNS on every interface of this machine. */
 export interface Mdns extends Service {
   /** Serves a topic on all present and future interfaces. May be called before `start`. */
   speak(topic: MdnsTopic): MdnsTalk;
+  /** The links on which multicast works. */
+  links(): readonly Link[];
+  /** Calls back when `links` may have changed. */
+  observeLinks(listener: () => void): Unsubscribe;
   status(): readonly DiscoveryStatus[];
 }
 
-/** Creates multicast DNS. Opens no sockets before `start`. */
-export function mdns(components: MdnsComponents, { port = MDNS_PORT }: MdnsOptions = {}): Mdns {
-  return new MdnsLinks(components, port);
+/** Creates multicast DNS. Loads no library and opens no socket before `start`. */
+export function mdns(components: MdnsComponents): Mdns {
+  return new MdnsLinks(components);
 }
 
-/** Keeps one link open for each usable interface. */
+/** Keeps an announcer and a browser open for each usable interface. */
 class MdnsLinks implements Mdns {
   readonly name = "mdns";
   readonly #components: MdnsComponents;
-  readonly #port: number;
   readonly #topics = new Set<MdnsTopic>();
-  readonly #links = new Map<string, LinkState>();
+  readonly #states = new Map<string, LinkState>();
+  readonly #changes: Emitter<void>;
+  #ownAddresses: ReadonlySet<string> = new Set();
   #rescanning: Timer | undefined;
+  #lastScan: Promise<void> | undefined;
   #wasLoopbackOnly = false;
-  #isRunning = false;
 
-  constructor(components: MdnsComponents, port: number) {
+  constructor(components: MdnsComponents) {
     this.#components = components;
-    this.#port = port;
+    this.#changes = new Emitter((error) => components.logger.error({ error }, "A listener for mDNS failed"));
   }
 
   async start(): Promise<void> {
     const { clock, logger } = this.#components;
-    this.#isRunning = true;
     await this.#rescan();
     const onError = (error: unknown) => logger.error({ error }, "Could not list the network interfaces");
-    this.#rescanning = repeat(clock, RESCAN_INTERVAL_MS, () => this.#rescan(), onError);
+    const rescan = () => {
+      this.#lastScan = this.#rescan().catch(onError);
+      return this.#lastScan;
+    };
+    this.#rescanning = repeat(clock, RESCAN_INTERVAL_MS, rescan, onError);
   }
 
   async stop(): Promise<void> {
-    this.#isRunning = false;
     this.#rescanning?.cancel();
-    const open = [...this.#links.values()];
-    this.#links.clear();
-    await Promise.all(open.map(({ link }) => link.close()));
+    await this.#lastScan;
+    await Promise.all([...this.#states.values()].map(close));
+    this.#states.clear();
+  }
+
+  links(): readonly Link[] {
+    return [...this.#states.values()].flatMap(({ failure, link }) => (failure === undefined ? [link] : []));
+  }
+
+  observeLinks(listener: () => void): Unsubscribe {
+    return this.#changes.on(listener);
   }
 
   status(): readonly DiscoveryStatus[] {
-    return [...this.#links.values()].map(({ link, failure }) => ({
+    return [...this.#states.values()].map(({ link, failure }) => ({
       ...about(link.local),
       status: failure === undefined ? "active" : "failed",
       reason: failure ?? "",
@@ -102,85 +105,75 @@ class MdnsLinks implements Mdns {
   speak(topic: MdnsTopic): MdnsTalk {
     this.#topics.add(topic);
     const refresh = () => {
-      if (this.#topics.has(topic)) for (const { link } of this.#links.values()) link.speak(topic);
+      if (this.#topics.has(topic)) for (const state of this.#states.values()) serve(state, topic);
     };
     refresh();
     return {
       refresh,
       end: async () => {
         this.#topics.delete(topic);
-        await Promise.all([...this.#links.values()].map(({ link }) => link.silence(topic)));
+        const opened = [...this.#states.values()].flatMap(({ open }) => open ?? []);
+        for (const { browser } of opened) browser.remove(topic);
+        await Promise.all(opened.map(({ announcer }) => announcer.remove(topic)));
       },
     };
   }
 
   async #rescan(): Promise<void> {
-    const wanted = new Map(
-      usableInterfaces((this.#components.interfaces ?? lastingInterfaces)()).map((local) => [
-        `${local.name} ${local.networks.join()}`,
-        local,
-      ]),
-    );
-    for (const [key, { link, failure }] of this.#links) {
-      // A failed link is reopened, because the cause may be gone.
-      if (wanted.has(key) && failure === undefined) continue;
-      if (!wanted.has(key))
-        this.#components.logger.info(about(link.local), "A network interface was removed");
-      await link.close();
-      if (!wanted.has(key)) this.#links.delete(key);
+    const { clock, interfaces = lastingInterfaces, logger } = this.#components;
+    const usable = usableInterfaces(interfaces());
+    this.#ownAddresses = new Set(usable.flatMap(({ addresses }) => addresses));
+    // An announcer's addresses are fixed, so any change makes a new link.
+    const wanted = new Map(usable.map((local) => [JSON.stringify(local), local]));
+    for (const [key, state] of this.#states) {
+      if (wanted.has(key)) continue;
+      logger.info(about(state.link.local), "A network interface was removed, or its addresses changed");
+      this.#states.delete(key);
+      await close(state);
+      this.#changes.emit();
     }
     for (const [key, local] of wanted) {
-      if (!this.#isRunning) return;
-      if (this.#links.get(key)?.failure === undefined && this.#links.has(key)) continue;
-      await this.#open(key, local);
+      const known = this.#states.get(key);
+      // A failed link is reopened, because the cause may be gone. It counts as working once it has sent a query.
+      if (known !== undefined && known.failure === undefined) continue;
+      const state = known ?? { link: createLink(clock, local, (address) => this.#ownAddresses.has(address)) };
+      await close(state);
+      await this.#open(state);
+      this.#states.set(key, state);
+      for (const topic of this.#topics) serve(state, topic);
+      if (known !== undefined || state.failure !== undefined) continue;
+      logger.info(about(local), "Started mDNS on a network interface");
+      this.#changes.emit();
     }
     this.#warnIfLoopbackOnly();
   }
 
-  async #open(key: string, local: LocalInterface): Promise<void> {
-    const link = new MdnsLink(this.#components, local, this.#port, {
-      onFailure: (error) => this.#onFailure(key, error),
-      onWorking: () => this.#onWorking(key),
-    });
-    const known = this.#links.get(key)?.failure;
-    this.#links.set(key, { link, failure: known });
+  async #open(state: LinkState): Promise<void> {
+    const [{ Announcer }, { Browser }] = await Promise.all([
+      import("./announcer.ts"),
+      import("./browser.ts"),
+    ]);
     try {
-      await link.open();
-      if (!this.#isRunning) {
-        await link.close();
-        return;
-      }
-      for (const topic of this.#topics) link.speak(topic);
-      if (known === undefined)
-        this.#components.logger.info(about(local), "Started mDNS on a network interface");
-      // A link that failed before counts as working once it has sent a packet.
+      const onSent = (error: Error | undefined) => this.#noteResult(state, error);
+      const browser = await Browser.open({ ...this.#components, onSent }, state.link);
+      state.open = { browser, announcer: Announcer.open(this.#components, state.link) };
     } catch (error) {
-      this.#onFailure(key, error);
+      this.#noteResult(state, error);
     }
   }
 
-  #onFailure(key: string, error: unknown): void {
-    const state = this.#links.get(key);
-    if (state === undefined) return;
-    const reason = explainMulticastError(error, this.#port);
-    if (state.failure !== reason) {
-      this.#components.logger.warn(
-        { ...about(state.link.local), reason },
-        "mDNS does not work on a network interface",
-      );
-    }
+  #noteResult(state: LinkState, error: unknown): void {
+    const { logger } = this.#components;
+    const reason = error === undefined ? undefined : explainMulticastError(error);
+    if (reason === state.failure) return;
     state.failure = reason;
-  }
-
-  #onWorking(key: string): void {
-    const state = this.#links.get(key);
-    if (state?.failure === undefined) return;
-    state.failure = undefined;
-    this.#components.logger.info(about(state.link.local), "mDNS works again on a network interface");
+    if (reason === undefined) logger.info(about(state.link.local), "mDNS works again on a network interface");
+    else logger.warn({ ...about(state.link.local), reason }, "mDNS does not work on a network interface");
+    this.#changes.emit();
   }
 
   #warnIfLoopbackOnly(): void {
-    const isLoopbackOnly = [...this.#links.values()].every(({ link }) => link.local.loopback);
+    const isLoopbackOnly = [...this.#states.values()].every(({ link }) => link.local.loopback);
     if (isLoopbackOnly && !this.#wasLoopbackOnly) {
       this.#components.logger.warn({}, "mDNS is limited to this machine: only peers on it can be found");
     }
@@ -188,14 +181,17 @@ class MdnsLinks implements Mdns {
   }
 }
 
-function about({ name, address }: LocalInterface): { interface: string; address: string } {
-  return { interface: name, address };
+function serve({ open }: LinkState, topic: MdnsTopic): void {
+  open?.browser.add(topic);
+  open?.announcer.refresh(topic);
 }
 
-/** Why multicast DNS does not work, in a sentence for the log. */
-function explainMulticastError(error: unknown, port: number): string {
-  const code = errorCode(error) ?? "";
-  if (code === "EADDRINUSE") return `UDP port ${port} is in exclusive use by another program`;
-  const reason = REASONS[code];
-  return reason === undefined ? errorMessage(error) : `${reason} (${code})`;
+async function close(state: LinkState): Promise<void> {
+  const { open } = state;
+  state.open = undefined;
+  await Promise.all([open?.browser.close(), open?.announcer.close()]);
+}
+
+function about({ name, address }: LocalInterface): { interface: string; address: string } {
+  return { interface: name, address };
 }

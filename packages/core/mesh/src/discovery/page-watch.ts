@@ -1,15 +1,11 @@
 import type { Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { originsOn } from "./interfaces.ts";
-import { steadyIntervalMs } from "./mdns-schedule.ts";
-import { type MdnsTopic, type TopicComponents, topicService } from "./mdns-topic.ts";
-import { PAGE_SERVICE, type Page, pageOf } from "./pages.ts";
+import { type MdnsTopic, QUERY_INTERVAL_MS, type TopicComponents, topicService } from "./mdns-topic.ts";
+import { PAGE_TYPE, type Page, pageOf } from "./pages.ts";
 
 interface Options {
   /** All other peers are ignored, so forged announcements cannot fill the memory. */
   readonly isWatched: (peer: NodeId) => boolean;
-  /** How many peers probably answer each query. */
-  readonly peerCount: () => number;
 }
 
 export interface PageWatch extends Service {
@@ -23,16 +19,16 @@ const MISSED_QUERIES = 4;
 /** Watches the local networks for certain peers. It needs no secret of their mesh, because every peer announces its page. */
 export function pageWatch(
   { clock, mdns }: Pick<TopicComponents, "clock" | "mdns">,
-  { isWatched, peerCount }: Options,
+  { isWatched }: Options,
 ): PageWatch {
   const heard = new Map<NodeId, { readonly page: Page; readonly expiresMs: number }>();
   const topic: MdnsTopic = {
-    browsed: () => [PAGE_SERVICE],
-    knownCount: peerCount,
-    heard({ instance: peer, texts, ttlSeconds }, local) {
-      const page = isWatched(peer) ? pageOf(texts, (urls) => originsOn(local, urls)) : undefined;
+    browsed: { type: PAGE_TYPE },
+    heard({ texts, ttlSeconds }, local) {
+      const peer = texts["id"] ?? "";
+      const page = isWatched(peer) ? pageOf(texts, local) : undefined;
       if (page === undefined) return;
-      const lifetimeMs = ttlSeconds === 0 ? 0 : MISSED_QUERIES * steadyIntervalMs(peerCount());
+      const lifetimeMs = ttlSeconds === 0 ? 0 : MISSED_QUERIES * QUERY_INTERVAL_MS;
       heard.set(peer, { page, expiresMs: clock.monotonic() + lifetimeMs });
     },
   };

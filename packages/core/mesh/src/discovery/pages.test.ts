@@ -1,61 +1,45 @@
-import { encode } from "dns-packet";
-import { afterEach, describe, expect, it } from "vitest";
-import {
-  freePort,
-  LOOPBACK,
-  multicast,
-  start,
-  startMachine,
-  stopAllStarted,
-} from "../testing/mdns-fixture.ts";
-import { browsePages } from "./browse-pages.ts";
-import { records } from "./mdns-records.ts";
-import { PAGE_SERVICE, type Page, pageAnnouncer, pageTexts } from "./pages.ts";
+import { VirtualClock } from "@pi-controller/runtime/testing";
+import { describe, expect, it } from "vitest";
+import { ethernetAt, TopicNetwork } from "../testing/topic-network.ts";
+import { type Page, pageAnnouncer, pageOf, pageTexts } from "./pages.ts";
 
-afterEach(stopAllStarted);
+const kitchen: Page = { nodeName: "kitchen", meshName: "Home", urls: ["https://10.0.0.7:8080"] };
 
-const kitchen: Page = { nodeName: "kitchen", meshName: "Home", urls: ["http://127.0.0.1:8080"] };
+describe("pageOf", () => {
+  const read = (page: Page) => pageOf(pageTexts(page), ethernetAt("10.0.0.1"));
 
-async function browse(port: number, meanwhile = async () => {}) {
-  const machine = await startMachine(port);
-  const found = browsePages({ ...machine, interfaces: () => ({ lo: [LOOPBACK] }) }, { forMs: 700, port });
-  await meanwhile();
-  return found;
-}
-
-describe("browsePages", () => {
-  it("finds claimed and unclaimed peers, with only their reachable URLs", async () => {
-    const port = await freePort();
-    const machine = await startMachine(port);
-    const elsewhere = ["https://192.168.1.7:8080", ...kitchen.urls];
-    await start(pageAnnouncer(machine, { self: "peer-one", page: () => ({ ...kitchen, urls: elsewhere }) }));
-    const porch: Page = { nodeName: "porch", meshName: null, urls: ["http://127.0.0.1:8081"] };
-    await start(pageAnnouncer(machine, { self: "peer-two", page: () => porch }));
-    const { pages, problems } = await browse(port);
-    expect(pages.toSorted((one, other) => (one.nodeName < other.nodeName ? -1 : 1))).toEqual([
-      kitchen,
-      porch,
-    ]);
-    expect(problems).toEqual([]);
+  it("keeps only the URLs on the network where the page was heard", () => {
+    expect(read({ ...kitchen, urls: ["https://192.168.1.7:8080", ...kitchen.urls] })).toEqual(kitchen);
   });
 
-  it("ignores invalid pages and addresses in other networks", async () => {
-    const port = await freePort();
-    const bad: Page[] = [
-      { ...kitchen, urls: ["https://169.254.169.254/latest"] },
-      { ...kitchen, urls: ["file:///etc/passwd"] },
-      { ...kitchen, nodeName: "no host name" },
-      { ...kitchen, meshName: "x".repeat(200) },
-    ];
-    const packets = bad.map((page, index) =>
-      encode({
-        type: "response",
-        ...records({ service: PAGE_SERVICE, instance: `peer-${index}`, texts: pageTexts(page) }),
-      }),
+  it("reads the page of an unclaimed peer", () => {
+    expect(read({ ...kitchen, meshName: null })).toEqual({ ...kitchen, meshName: null });
+  });
+
+  it.each<[string, Partial<Page>]>([
+    ["a URL of a file", { urls: ["file:///etc/passwd"] }],
+    ["an invalid node name", { nodeName: "no host name" }],
+    ["a mesh name that is too long", { meshName: "x".repeat(200) }],
+  ])("ignores a page with %s", (_what, change) => {
+    expect(read({ ...kitchen, ...change })).toBeUndefined();
+  });
+});
+
+it("reports only the machine that announces the same peer id with another run", async () => {
+  const clock = new VirtualClock();
+  const network = new TopicNetwork(clock);
+  const found = new Set<string>();
+  const start = (address: string, self: string, run: string, onFound: (urls: readonly string[]) => void) => {
+    const page = () => ({ ...kitchen, urls: [`https://${address}:8080`] });
+    const announcer = pageAnnouncer(
+      { mdns: network.machine(address), network: { observe: () => () => {} } },
+      { self, page, duplicates: { run, onFound } },
     );
-    const good = { service: PAGE_SERVICE, instance: "peer-x", texts: pageTexts(kitchen) };
-    const last = encode({ type: "response", ...records(good) });
-    const { pages } = await browse(port, () => multicast(port, [...packets, last]));
-    expect(pages).toEqual([kitchen]);
-  });
+    return announcer.start(new AbortController().signal);
+  };
+  await start("10.0.0.1", "peer-one", "first", (urls) => found.add(urls.join()));
+  await start("10.0.0.2", "peer-two", "second", () => {});
+  await start("10.0.0.3", "peer-one", "third", () => {});
+  await clock.advance(1_000);
+  expect([...found]).toEqual(["https://10.0.0.3:8080"]);
 });

@@ -1,15 +1,15 @@
 import { Emitter, limitedLogger, RateLimiter, type Service, SingleTimer } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { TTL_SECONDS } from "./mdns-records.ts";
+import { MAX_ADDRESSES } from "./interfaces.ts";
 import {
   type MdnsTopic,
   type ReceivedAnnouncement,
   type TopicComponents,
+  TTL_SECONDS,
   topicService,
 } from "./mdns-topic.ts";
-import { MAX_ADDRESSES } from "./peer-records.ts";
 import {
-  PENDING_SERVICE,
+  PENDING_TYPE,
   type PendingChange,
   type PendingDiscovery,
   type PendingPeer,
@@ -139,8 +139,6 @@ interface Options {
   readonly self: NodeId;
 }
 
-/** Two queries per TTL, so that one lost packet does not expire a peer. */
-const LONGEST_QUESTION_INTERVAL_MS = 45_000;
 const LOG_PERIOD_MS = 60_000;
 /** Unclaimed peers can be forged. The burst still covers a roomful of real ones powered on together. */
 const LOG_RATE = { perSecond: 1, burst: 40, maxSenders: 1 } as const;
@@ -156,14 +154,7 @@ export function pendingDiscovery(components: TopicComponents, { self }: Options)
   const table = new PendingTable();
   const notifyTimer = new SingleTimer(clock, tell);
   let isRunning = false;
-  const topic: MdnsTopic = {
-    longestQuestionIntervalMs: LONGEST_QUESTION_INTERVAL_MS,
-    browsed: () => [PENDING_SERVICE],
-    knownCount: () => table.size,
-    // There is no other way to learn of unclaimed peers, and few respond.
-    asksSecond: () => true,
-    heard,
-  };
+  const topic: MdnsTopic = { browsed: { type: PENDING_TYPE }, heard };
   const service = topicService("pending-discovery", components, topic, (subscriptions) => {
     isRunning = true;
     subscriptions.add(notifyTimer, () => {
@@ -174,7 +165,7 @@ export function pendingDiscovery(components: TopicComponents, { self }: Options)
   return { ...service, observe: (listener) => events.on(listener), pending: () => table.all() };
 
   function heard(received: ReceivedAnnouncement): void {
-    const peer = pendingPeerOf(received);
+    const peer = pendingPeerOf(received.texts);
     if (!isRunning || peer === undefined || peer.peer === self) return;
     const nowMs = clock.monotonic();
     if (received.ttlSeconds === 0) table.goodbye(peer.peer, nowMs);

@@ -1,16 +1,11 @@
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
-import { type NodeId, nodeNameSchema } from "@pi-controller/schema";
+import { multiaddrTextSchema, type NodeId, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { withoutPeerId } from "../libp2p/dial-plan.ts";
 import type { DiscoveredPeer } from "../network.ts";
-import { dialableOn } from "./interfaces.ts";
-import { valueOf, valuesOf } from "./mdns-records.ts";
-import {
-  type MdnsTopic,
-  type ReceivedAnnouncement,
-  type TopicComponents,
-  topicService,
-} from "./mdns-topic.ts";
-import { peerOf, peerTexts } from "./peer-records.ts";
+import { dialableOn, MAX_ADDRESSES } from "./interfaces.ts";
+import { type MdnsTopic, type TopicComponents, topicService } from "./mdns-topic.ts";
+import { listOf, listText, type Texts } from "./texts.ts";
 
 /** A peer on the local network that belongs to no mesh yet. All fields are unauthenticated. */
 export interface PendingPeer extends DiscoveredPeer {
@@ -43,13 +38,15 @@ export interface PendingAnnouncer extends Service {
   announce(addresses: readonly string[]): void;
 }
 
-/** The service under which unclaimed peers announce themselves, whichever mesh they will join. */
-export const PENDING_SERVICE = "_pic-pending._tcp.local";
+/** The service type under which unclaimed peers announce themselves, whichever mesh they will join. */
+export const PENDING_TYPE = "pic-pending";
 
 /** Enough for Ethernet, Wi-Fi and a few plug-in adapters. */
 const MAX_MAC_ADDRESSES = 4;
 
 const claimSchema = z.object({
+  peer: nodeIdSchema,
+  addresses: z.array(multiaddrTextSchema).min(1).max(MAX_ADDRESSES),
   name: nodeNameSchema,
   joinToken: z
     .string()
@@ -58,36 +55,35 @@ const claimSchema = z.object({
   macAddresses: z.array(z.string().regex(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/)).max(MAX_MAC_ADDRESSES),
 });
 
-/** The TXT strings of an unclaimed peer. */
-export function pendingTexts(pending: PendingPeer): string[] {
+/** The TXT record of an unclaimed peer. */
+export function pendingTexts(pending: PendingPeer): Texts {
   const { peer, addresses, name, joinToken, macAddresses = [], acceptsLogin = false } = pending;
-  const token = joinToken === undefined ? [] : [`t=${joinToken}`];
-  const adapters = macAddresses.slice(0, MAX_MAC_ADDRESSES).map((macAddress) => `m=${macAddress}`);
-  return [
-    ...peerTexts(peer, addresses),
-    `n=${name}`,
-    ...token,
-    ...adapters,
-    ...(acceptsLogin ? ["l=1"] : []),
-  ];
+  return {
+    id: peer,
+    a: listText(addresses.map(withoutPeerId)),
+    n: name,
+    t: joinToken,
+    m: listText(macAddresses.slice(0, MAX_MAC_ADDRESSES)),
+    l: acceptsLogin ? "1" : undefined,
+  };
 }
 
 /** Parses the output of `pendingTexts`. @returns undefined if it is invalid */
-export function pendingPeerOf(received: ReceivedAnnouncement): PendingPeer | undefined {
-  const peer = peerOf(received);
+export function pendingPeerOf(texts: Texts): PendingPeer | undefined {
   const claim = claimSchema.safeParse({
-    name: valueOf("n", received.texts),
-    joinToken: valueOf("t", received.texts),
-    macAddresses: valuesOf("m", received.texts),
+    peer: texts["id"],
+    addresses: listOf(texts["a"]),
+    name: texts["n"],
+    joinToken: texts["t"],
+    macAddresses: listOf(texts["m"]),
   });
-  if (peer === undefined || !claim.success) return undefined;
-  const { name, joinToken, macAddresses } = claim.data;
+  if (!claim.success) return undefined;
+  const { joinToken, macAddresses, ...peer } = claim.data;
   return {
     ...peer,
-    name,
     ...(joinToken === undefined ? {} : { joinToken }),
     ...(macAddresses.length === 0 ? {} : { macAddresses }),
-    ...(valueOf("l", received.texts) === "1" ? { acceptsLogin: true } : {}),
+    ...(texts["l"] === "1" ? { acceptsLogin: true } : {}),
   };
 }
 
@@ -111,7 +107,8 @@ export function pendingAnnouncer(
   const topic: MdnsTopic = {
     announced(local) {
       const addresses = dialableOn(local, known);
-      if (addresses.length === 0) return undefined;
+      const port = /\/tcp\/(\d+)/.exec(addresses[0] ?? "")?.[1];
+      if (port === undefined) return undefined;
       const token = joinToken === undefined ? {} : { joinToken };
       const texts = pendingTexts({
         peer,
@@ -121,7 +118,7 @@ export function pendingAnnouncer(
         macAddresses: macAddresses(),
         acceptsLogin,
       });
-      return { service: PENDING_SERVICE, instance: peer, texts };
+      return { type: PENDING_TYPE, instance: peer, port: Number(port), texts };
     },
   };
   const { refresh, ...service } = topicService("pending-announcer", components, topic);

@@ -2,14 +2,7 @@ import { networkInterfaces } from "node:os";
 import type { CircuitRelayService } from "@libp2p/circuit-relay-v2";
 import type { GossipSub } from "@libp2p/gossipsub";
 import type { Identify } from "@libp2p/identify";
-import type {
-  ComponentLogger,
-  Connection,
-  ConnectionGater,
-  Libp2p,
-  Logger as Libp2pLogger,
-  PrivateKey,
-} from "@libp2p/interface";
+import type { Connection, ConnectionGater, Libp2p, PrivateKey } from "@libp2p/interface";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
@@ -31,6 +24,7 @@ import { gossipOptions } from "./gossip-options.ts";
 import { PENDING_HANDSHAKES } from "./libp2p-gater.ts";
 import { networkProtector } from "./network-protector.ts";
 import { noiseWithCheapReads } from "./noise-reads.ts";
+import { silentLibp2pLogger } from "./silent-logger.ts";
 
 export interface NodeOptions {
   /** Multiaddrs such as `/ip4/0.0.0.0/tcp/4101`; empty for a peer that only dials. */
@@ -80,19 +74,6 @@ const MAX_PENDING_INBOUND = 2 * PENDING_HANDSHAKES.inAll;
 const MAX_STREAMS_PER_CONNECTION = 32;
 const STREAM_WINDOW_BYTES = 256 * 1024;
 const STREAM_BUFFER_BYTES = 1024 * 1024;
-
-const log: Libp2pLogger = Object.assign(() => undefined, {
-  error: () => undefined,
-  trace: () => undefined,
-  enabled: false,
-  newScope: () => log,
-});
-
-/**
- * Keeps libp2p quiet: it logs every failed dial as an error, several times. What matters is logged by the
- * adapter in one sentence.
- */
-const silentLibp2pLogger: ComponentLogger = { forComponent: () => log };
 
 /**
  * Creates a libp2p node without starting it. It serves the protocols registered later, plus gossip and

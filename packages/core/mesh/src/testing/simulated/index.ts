@@ -1,4 +1,4 @@
-export { SimulatedMulticast } from "../simulated-multicast.ts";
 export { simulatedSigner } from "../simulated-signer.ts";
+export { TopicNetwork } from "../topic-network.ts";
 export type { LinkConditions } from "./link-direction.ts";
 export { SimulatedNetwork } from "./simulated-network.ts";

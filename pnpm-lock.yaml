@@ -9,9 +9,11 @@ overrides:
 
 patchedDependencies:
   '@homebridge/ciao@1.4.2': 1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0
+  '@kubernetes/client-node@2.0.3': c7fbd193a6eedd099eda7d7604b4a670ef7b2c8d10545b2c27e25d3bacffc1a9
   '@libp2p/circuit-relay-v2@4.2.22': 6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237
   '@libp2p/gossipsub@17.2.9': 47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d
   '@libp2p/mdns@12.0.44': a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d
+  '@libp2p/peer-store@12.0.39': 599506375020828c2394b68a07789e0e5130dabde482e96a23077d4e18619997
   retimeable-signal@1.0.1: 1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d
   xsalsa20@1.2.0: 14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c
   y-leveldb@0.2.0: 0bffa92fc6ec31e66066431e441223e57916a7b8ccb4912337e60d2b567a33e7
@@ -574,7 +576,7 @@ importers:
     dependencies:
       '@kubernetes/client-node':
         specifier: 2.0.3
-        version: 2.0.3(bare-buffer@3.7.5)(supports-color@10.2.2)
+        version: 2.0.3(patch_hash=c7fbd193a6eedd099eda7d7604b4a670ef7b2c8d10545b2c27e25d3bacffc1a9)(bare-buffer@3.7.5)(supports-color@10.2.2)
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../document
@@ -6843,7 +6845,7 @@ snapshots:
   '@koromix/koffi-win32-x64@3.5.1':
     optional: true
 
-  '@kubernetes/client-node@2.0.3(bare-buffer@3.7.5)(supports-color@10.2.2)':
+  '@kubernetes/client-node@2.0.3(patch_hash=c7fbd193a6eedd099eda7d7604b4a670ef7b2c8d10545b2c27e25d3bacffc1a9)(bare-buffer@3.7.5)(supports-color@10.2.2)':
     dependencies:
       '@types/js-yaml': 4.0.9
       '@types/node': 26.6.13
@@ -7021,7 +7023,7 @@ snapshots:
       uint8arraylist: 3.0.2
       uint8arrays: 6.1.1
 
-  '@libp2p/peer-store@12.0.39':
+  '@libp2p/peer-store@12.0.39(patch_hash=599506375020828c2394b68a07789e0e5130dabde482e96a23077d4e18619997)':
     dependencies:
       '@libp2p/crypto': 5.2.2
       '@libp2p/interface': 3.5.0
@@ -8815,7 +8817,7 @@ snapshots:
       '@libp2p/multistream-select': 7.0.37
       '@libp2p/peer-collections': 7.0.37
       '@libp2p/peer-id': 6.0.20
-      '@libp2p/peer-store': 12.0.39
+      '@libp2p/peer-store': 12.0.39(patch_hash=599506375020828c2394b68a07789e0e5130dabde482e96a23077d4e18619997)
       '@libp2p/utils': 7.4.9
       '@multiformats/dns': 1.0.15
       '@multiformats/multiaddr': 13.0.3

@@ -61,3 +61,8 @@ patchedDependencies:
   # Passes errors on, stores several updates of a document at once, and exports its types. As published, it prints an error and
   # returns null, so a locked database looks empty, and a failed write looks successful.
   y-leveldb@0.2.0: patches/y-leveldb@0.2.0.patch
+  # Lets `KubeConfig` be imported by itself. As published, it loads the generated API, an HTTP client and an OpenID client,
+  # which take 11 MB and stall the main thread.
+  "@kubernetes/client-node@2.0.3": patches/@kubernetes__client-node@2.0.3.patch
+  # Sorts without a locale. The order only makes records comparable, and ICU's collation keeps 2 MB in memory.
+  "@libp2p/peer-store@12.0.39": patches/@libp2p__peer-store@12.0.39.patch

@@ -20,6 +20,8 @@ export function peerOptions(): BuildOptions {
   return {
     // ssh2 uses the first only to choose a cipher, and grpc-js the second only for services that we do not offer.
     external: ["cpu-features", "@grpc/proto-loader"],
+    // Koa needs only the media types that the API names. Its two tables of 2,500 would take 2 MB.
+    alias: { "mime-db": join(import.meta.dirname, "media-types.json") },
     // One day earlier, so that a node that is a few minutes behind and installs this build at once does not consider its
     // clock wrong.
     define: { PI_CONTROLLER_BUILD_DATE_MS: String(Date.now() - 86_400_000) },

@@ -20,7 +20,7 @@ export const DEMO_SOURCES: readonly string[] = [
   "{peer,packages/*,packages/*/*}/src/**/*",
   "{peer,packages/*,packages/*/*}/package.json",
   "scripts/demo/*.ts",
-  "scripts/{mesh-setup,peer-bundle}.ts",
+  "scripts/{media-types.json,mesh-setup.ts,peer-bundle.ts}",
   BUNDLER_SOURCES,
   "test/k3s/simulated-machine.ts",
   "{package.json,pnpm-lock.yaml,tsconfig.base.json}",

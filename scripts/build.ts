@@ -9,7 +9,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { type Metafile, stop as stopEsbuild } from "esbuild";
 import { buildCli, CLI_FLAGS } from "./build-cli.ts";
 import { buildHelper } from "./build-helper.ts";
@@ -80,7 +80,7 @@ export const PEER_SOURCES: readonly string[] = [
   "ui/public/**/*",
   "ui/*.{ts,html,json}",
   "scripts/{build,build-cli,build-helper,build-ui,bundle-addons,common-js-imports,precompress}.ts",
-  "scripts/{peer-bundle,peer-entry,root-entry}.ts",
+  "scripts/{peer-bundle.ts,peer-entry.ts,root-entry.ts,media-types.json}",
   BUNDLER_SOURCES,
   ...OPENAPI_SOURCES,
   "{package.json,pnpm-lock.yaml,tsconfig.base.json}",
@@ -125,7 +125,8 @@ async function buildPrograms(): Promise<void> {
   warnOfWideSources();
   writeFileSync(join(bundleDirectory, "pi-controller"), LAUNCHER, { mode: 0o755 });
   symlinkSync("pi-controller", join(bundleDirectory, "pictl"));
-  cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true });
+  const filter = (path: string): boolean => basename(path) !== ".vite";
+  cpSync(uiDirectory, join(bundleDirectory, "ui"), { recursive: true, filter });
   cpSync(join(openApiDirectory, "v2.json"), join(bundleDirectory, "openapi", "v2.json"));
   copyAddons(bundleDirectory, repositoryRoot);
   sources.push(...sourcesIn(await buildHelper(bundleDirectory), await buildCli(bundleDirectory)));

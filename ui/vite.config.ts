@@ -34,6 +34,8 @@ export default defineConfig({
     // Otherwise every build on a slow machine warns that its plugins are slow.
     rolldownOptions: { checks: { bundlerTimings: false } },
     emptyOutDir: true,
+    // The Debian package lists these licences.
+    license: { fileName: ".vite/licences.json" },
     // The peer serves the page under `default-src 'self'`: an asset inlined as a data: URL would be blocked.
     assetsInlineLimit: 0,
     // Every browser that has <dialog> and CSS nesting preloads modules by itself.

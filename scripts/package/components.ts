@@ -23,26 +23,22 @@ interface NpmManifest {
   readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
 
-/** Workspace packages with code that is bundled apart from the peer, so that its `meta.json` does not cover them. */
-const BUNDLED_APART = [
-  "manual",
-  "packages/cli",
-  "packages/client",
-  "packages/core/cli-kit",
-  "packages/features/machine",
-  "ui",
-];
-/** Dependencies of those packages that only build them. */
-const BUILD_TOOLS = new Set([
-  "@11ty/eleventy",
-  "esbuild",
-  "github-slugger",
-  "markdown-it",
-  "prismjs",
-  "vite",
-]);
+/** The manual's dependencies that only build it. */
+const BUILD_TOOLS = new Set(["@11ty/eleventy", "esbuild", "github-slugger", "markdown-it", "prismjs"]);
+/** The LGPL adds permissions to this licence, and asks for a copy of both. Every Debian system has it. */
+const GPL = "/usr/share/common-licenses/GPL-3";
+/** It is compiled into the addon of the npm package `pigpio`. */
+const PIGPIO_LIBRARY: Component = {
+  name: "libpigpio",
+  version: "1.78",
+  licence: "Unlicense",
+  text: "pigpio's C library, built from Debian's source package. Its author has put it in the public domain: https://unlicense.org\n",
+};
 /** `deps` is where addons keep the C libraries that they link in, such as LevelDB. */
-const LICENCE_FILES = ["{LICENSE,LICENCE,License,license,NOTICE}*", "deps/**/{LICENSE,COPYING}"];
+const LICENCE_FILES = [
+  "{LICENSE,LICENCE,License,license,licence,COPYING,NOTICE}*",
+  "deps/**/{LICENSE,COPYING}",
+];
 
 /**
  * Lists Node.js and the npm packages in the program that is built in dist/.
@@ -51,13 +47,15 @@ const LICENCE_FILES = ["{LICENSE,LICENCE,License,license,NOTICE}*", "deps/**/{LI
  */
 export function bundledComponents(architecture: Architecture, dependencies: string): Component[] {
   const node = join(dependencies, "node_modules", `node-linux-${architectures[architecture]}`);
-  const users = [
-    ...BUNDLED_APART.map((directory) => join(repositoryRoot, directory)),
-    join(dependencies, "packages/core/hardware"),
-  ];
+  const bundled = JSON.parse(readFileSync(join(bundleDirectory, "bundled.json"), "utf8")) as string[];
+  // The addons are copied whole, and the manual is built apart.
+  const users = [join(dependencies, "packages/core/hardware"), join(repositoryRoot, "manual")];
   return distinctComponents([
     { ...readComponent(node), name: "Node.js" },
-    ...[...packagesInPeer(), ...dependenciesOf(users)].map(readComponent),
+    PIGPIO_LIBRARY,
+    ...componentsInUi(),
+    ...componentsIn(bundled),
+    ...dependenciesOf(users).map(readComponent),
   ]);
 }
 
@@ -75,8 +73,21 @@ export function licenceText(introduction: string, components: readonly Component
   return [`${introduction}\n`, ...parts].join(`\n${"-".repeat(80)}\n\n`);
 }
 
-function packagesInPeer(): string[] {
-  return packagesOf(JSON.parse(readFileSync(join(bundleDirectory, "bundled.json"), "utf8")) as string[]);
+/** Reads the list that Vite writes; see `build.license` in its configuration. */
+function componentsInUi(): Component[] {
+  const file = join(repositoryRoot, "ui/dist/.vite/licences.json");
+  const list = JSON.parse(readFileSync(file, "utf8")) as {
+    name: string;
+    version: string;
+    identifier?: string;
+    text?: string;
+  }[];
+  return list.map(({ identifier = "NOASSERTION", name, text = "", version }) => ({
+    name,
+    version,
+    licence: identifier,
+    text: `${text}\n`,
+  }));
 }
 
 /** Lists the npm packages that a bundle's source files belong to. @param files relative to the repository */
@@ -117,7 +128,15 @@ function readComponent(directory: string): Component {
     .sort()
     .map((file) => readFileSync(join(directory, file), "utf8"));
   const licence = license ?? licenses?.map(({ type }) => type).join(" OR ") ?? "NOASSERTION";
+  if (licence.startsWith("LGPL-3")) texts.push(lgplNotice(name, version), readFileSync(GPL, "utf8"));
   return { name, version, licence, text: texts.join("\n") };
+}
+
+function lgplNotice(name: string, version: string): string {
+  return `Pi-Controller uses this library under the GNU Lesser General Public License. \`npm pack ${name}@${version}\` fetches
+it. You may replace it: change the dependency in Pi-Controller's sources, and run ./install there. The GNU General Public
+License follows.
+`;
 }
 
 function readNpmManifest(directory: string): NpmManifest {

@@ -169,8 +169,13 @@ function copyUdevRules(root: string): void {
 
 function writeDocuments(directory: string, dependencies: string, architecture: Architecture): void {
   mkdirSync(directory, { recursive: true });
-  const introduction =
-    "Pi-Controller is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0. It includes Node.js and npm packages, under the licences below.";
+  // The container image has this file too, but not Debian's folder of common licences.
+  const introduction = [
+    "Pi-Controller is under the Apache License 2.0, which follows. After it come the licences of Node.js and the libraries that it includes.",
+    "Our changes to some of them are in the folder `patches` of its sources.",
+    "",
+    readFileSync(join(repositoryRoot, "LICENSE"), "utf8"),
+  ].join("\n");
   writeFileSync(
     join(directory, "copyright"),
     licenceText(introduction, bundledComponents(architecture, dependencies)),

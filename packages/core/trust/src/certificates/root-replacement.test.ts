@@ -258,7 +258,8 @@ describe("replacing the root", () => {
 
   it("starts only once for two requests at the same time", async () => {
     const { mesh } = await setUp();
-    const start = () => startRootReplacement({ trust: mesh.trust }, mesh.authorityKey);
+    const start = () =>
+      startRootReplacement({ trust: mesh.trust, nodeName: () => undefined }, mesh.authorityKey);
     const results = await Promise.allSettled([start(), start()]);
     expect(results.filter(({ status }) => status === "rejected")).toMatchObject([
       { reason: { message: expect.stringContaining("already being replaced") as string } },

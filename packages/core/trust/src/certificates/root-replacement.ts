@@ -30,10 +30,7 @@ const EXPIRY_ADVICE_MS = 365 * 24 * 3_600_000;
  *
  * @throws MeshError FAILED_PRECONDITION if a replacement is in progress
  */
-export async function startRootReplacement(
-  { trust }: Pick<Components, "trust">,
-  authority: AuthorityKey,
-): Promise<void> {
+export async function startRootReplacement({ trust }: Components, authority: AuthorityKey): Promise<void> {
   const { view } = trust;
   const nowMs = trust.now();
   refuseSecondReplacement(view, nowMs);

@@ -65,9 +65,9 @@ await runCommand(async () => {
   if (command !== "sign" && command !== "show") throw new Error(`Expected sign or show\n\n${USAGE}`);
   if (command === "sign") {
     const change = { root, releaseKey, expiresAtMs: expiryAfter(days) };
-    const chain = await addKeyList(existsSync(file) ? readKeyFile(file) : [], userKeyring, change);
+    const chain = await addKeyList(existsSync(file) ? await readKeyFile(file) : [], userKeyring, change);
     writeFileSync(`${file}~`, keysFileText(chain), { flush: true });
     renameSync(`${file}~`, file);
   }
-  printChain(readKeyFile(file));
+  printChain(await readKeyFile(file));
 });

@@ -31,7 +31,7 @@ await runCommand(async (scratchDirectory) => {
   }
   const [from] = positionals;
   if (from === undefined || positionals.length > 1) throw new Error(`Expected one folder\n\n${USAGE}`);
-  const chain = readKeyFile(values.keys);
+  const chain = await readKeyFile(values.keys);
   const signer = await releaseSigner(chain, await openKeyring(process.env, join(scratchDirectory, "key")));
   const to = resolve(values.to ?? from);
   await signFolder(from, { to, chain, signer });

@@ -1,6 +1,9 @@
 import { existsSync } from "node:fs";
-import { type KeyChain, namesKey } from "../../packages/features/upgrades/src/updates/key-chain.ts";
-import type { ReleaseKey } from "../../packages/features/upgrades/src/updates/openpgp.ts";
+import {
+  type KeyChain,
+  namesKey,
+  type ReleaseKey,
+} from "../../packages/features/upgrades/src/updates/key-chain.ts";
 import { type Keyring, type SigningKey, userKeyring } from "../package/signing-key.ts";
 import { DEFAULT_KEY_FILE, listForRelease, publicKeyOf, readKeyFile } from "./key-file.ts";
 import { KEY_VARIABLE, openKeyring, PASSPHRASE_VARIABLE, releaseSigner } from "./release-key.ts";
@@ -29,13 +32,13 @@ export async function openBuildKeys(choice: KeyChoice, defaultFile = DEFAULT_KEY
   const { keyFile, keyName } = choice;
   const keyring = await takeKeyring(choice);
   const hasLists = keyring === undefined || keyFile !== undefined || existsSync(defaultFile);
-  const chain = hasLists ? readKeyFile(keyFile ?? defaultFile) : [];
+  const chain = hasLists ? await readKeyFile(keyFile ?? defaultFile) : [];
   if (keyring === undefined) {
     listForRelease(chain);
     return { chain };
   }
   const key = await keyring.key(keyName ?? (await keyring.fingerprints())[0] ?? "");
-  const publicKey = publicKeyOf(keyName === undefined ? KEY_VARIABLE : "--sign-with", key);
+  const publicKey = await publicKeyOf(keyName === undefined ? KEY_VARIABLE : "--sign-with", key);
   // Reveals a wrong passphrase before the slow steps.
   await key.signDetached("");
   if (namesKey(chain, publicKey)) return { chain, signer: await releaseSigner(chain, keyring) };

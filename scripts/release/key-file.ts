@@ -8,11 +8,12 @@ import {
   type KeyList,
   keyListsIn,
   namesKey,
+  type ReleaseKey,
   requiredSigners,
 } from "../../packages/features/upgrades/src/updates/key-chain.ts";
-import { type ReleaseKey, readReleaseKey } from "../../packages/features/upgrades/src/updates/openpgp.ts";
 import type { Keyring, SigningKey } from "../package/signing-key.ts";
 import { repositoryRoot } from "../processes.ts";
+import { readKeyWithGpg } from "./gpg-keys.ts";
 
 export const DEFAULT_KEY_FILE = join(repositoryRoot, "release-keys.json");
 export const NEW_KEY_COMMAND = "gpg --quick-generate-key NAME ed25519 sign never";
@@ -30,13 +31,13 @@ export interface KeyChange {
 }
 
 /** @throws Error if the file is missing, or any list in it is invalid */
-export function readKeyFile(path: string): KeyChain {
+export async function readKeyFile(path: string): Promise<KeyChain> {
   if (!existsSync(path))
     throw new Error(
       `--keys: ${path} is missing. Create it with: ${SIGN_COMMAND} --root KEY --release-key KEY`,
     );
   const lists = keyListsIn(readFileSync(path, "utf8"));
-  const chain = extendChain([], lists);
+  const chain = await extendChain(readKeyWithGpg, [], lists);
   if (chain.length === 0 || chain.length < lists.length)
     throw new Error(`--keys: list ${chain.length + 1} in ${path} is damaged, or lacks a signature`);
   return chain;
@@ -59,7 +60,7 @@ export async function addKeyList(
 ): Promise<KeyChain> {
   const last = chain.at(-1);
   const choose = async (option: string, name: string | undefined, current: ReleaseKey | undefined) => {
-    const key = name === undefined ? current : publicKeyOf(option, await keyring.key(name));
+    const key = name === undefined ? current : await publicKeyOf(option, await keyring.key(name));
     if (key === undefined) throw new Error(`${option} is required for the first list`);
     if (key.fingerprint !== current?.fingerprint && namesKey(chain, key))
       throw new Error(`${option}: the key ${key.fingerprint} has been used before. Create a new one`);
@@ -79,16 +80,22 @@ export async function addKeyList(
   const signatures: string[] = [];
   for (const { fingerprint } of requiredSigners(chain, { releaseKey, rootKey }))
     signatures.push(await (await keyring.key(fingerprint)).signDetached(list));
-  const extended = extendChain(chain, [...chain.map(({ signed }) => signed), { list, signatures }]);
+  const extended = await extendChain(readKeyWithGpg, chain, [
+    ...chain.map(({ signed }) => signed),
+    { list, signatures },
+  ]);
   if (extended.length === chain.length)
-    throw new Error("Nodes could not verify the list that gpg has signed");
+    throw new Error("gpg has signed the list in a way that nodes do not accept");
   return extended;
 }
 
 /** @throws Error that names the option, if nodes could not rely on the key */
-export function publicKeyOf(option: string, { isPermanentEd25519, publicKey }: SigningKey): ReleaseKey {
+export async function publicKeyOf(
+  option: string,
+  { isPermanentEd25519, publicKey }: SigningKey,
+): Promise<ReleaseKey> {
   // Nodes verify only Ed25519. An expiry date in the key itself would stop apt on a machine with a wrong clock.
-  const key = isPermanentEd25519 ? readReleaseKey(publicKey) : undefined;
+  const key = isPermanentEd25519 ? await readKeyWithGpg(publicKey) : undefined;
   if (key !== undefined) return key;
   throw new Error(
     `${option}: expected a primary Ed25519 key that signs and never expires. Create one with: ${NEW_KEY_COMMAND}`,

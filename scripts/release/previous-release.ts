@@ -11,11 +11,11 @@ import {
   type KeyChain,
   keyListsIn,
 } from "../../packages/features/upgrades/src/updates/key-chain.ts";
-import { isSignedBy } from "../../packages/features/upgrades/src/updates/openpgp.ts";
 import { sha256OfFile } from "../files.ts";
 import { byHashName } from "../package/repository.ts";
 import type { BuildKeys } from "./build-keys.ts";
 import { CHECKSUMS, CHECKSUMS_SIGNATURE, parseChecksums } from "./checksums.ts";
+import { readKeyWithGpg } from "./gpg-keys.ts";
 
 const PACKAGE = /^pi-controller_([^_/]+)_[a-z0-9]+\.deb$/;
 const INDEX = /^dists\/\w+\/\w+\/binary-\w+\/Packages$/;
@@ -44,7 +44,8 @@ export async function readPreviousRelease(
   const listed = await text(list);
   const signature = await text(await openExisting(place, CHECKSUMS_SIGNATURE));
   const keys = keyWithoutRoot === undefined ? chain.map(({ releaseKey }) => releaseKey) : [keyWithoutRoot];
-  const signer = keys.findLast((key) => isSignedBy(key, listed, signature));
+  const verdicts = await Promise.all(keys.map((key) => key.hasSigned(listed, signature)));
+  const signer = keys[verdicts.lastIndexOf(true)];
   if (signer === undefined) {
     throw new Error(
       `--previous: ${place}/${CHECKSUMS} has changed, or was not signed with any of your release keys`,
@@ -67,7 +68,8 @@ export async function readPreviousRelease(
 /** Nodes never give up a key list, so they could not follow a chain that leaves a published one out. */
 async function checkKeyLists(place: string, chain: KeyChain): Promise<void> {
   const file = await open(place, KEYS_FILE);
-  const published = file === undefined ? [] : extendChain([], keyListsIn(await text(file)));
+  const published =
+    file === undefined ? [] : await extendChain(readKeyWithGpg, [], keyListsIn(await text(file)));
   if (published.some(({ digest }, index) => digest !== chain[index]?.digest))
     throw new Error(`--keys: the file lacks a list that ${place}/${KEYS_FILE} has. Continue from that file`);
 }

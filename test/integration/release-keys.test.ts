@@ -7,6 +7,7 @@ import { checkUpdates, disableUpdates, planUpdate, startUpdate } from "@pi-contr
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { checksCollection } from "../../packages/features/upgrades/src/updates/check-records.ts";
 import { extendChain, type SignedKeyList } from "../../packages/features/upgrades/src/updates/key-chain.ts";
+import { readReleaseKey } from "../../packages/features/upgrades/src/updates/openpgp.ts";
 import { keyListsCollection } from "../../packages/features/upgrades/src/updates/publisher-keys.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { Cleanup } from "../support/peer-process.ts";
@@ -260,22 +261,22 @@ describe.skipIf(skipWithout(capabilities.repositories))("a publisher's keys", ()
       ["former root", 0],
       ["new root", 1],
       ["new release key", 2],
-    ])("needs the signature of the %s", (_, index) => {
+    ])("needs the signature of the %s", async (_, index) => {
       const lists = listsOf(third).map(({ list, signatures }) => ({
         list,
         signatures: signatures.toSpliced(index, 1),
       }));
-      expect(extendChain(second.chain, lists)).toHaveLength(2);
+      expect(await extendChain(readReleaseKey, second.chain, lists)).toHaveLength(2);
     });
 
-    it("cannot be appended again to bring its key back", () => {
-      expect(extendChain([], [...listsOf(second), ...listsOf(first)])).toHaveLength(2);
+    it("cannot be appended again to bring its key back", async () => {
+      expect(await extendChain(readReleaseKey, [], [...listsOf(second), ...listsOf(first)])).toHaveLength(2);
     });
 
     it.each([null, "text", { list: "null", signatures: [] }, { list: "{", signatures: [1] }])(
       "is ignored if it is %j",
-      (list) => {
-        expect(extendChain([], [list])).toEqual([]);
+      async (list) => {
+        expect(await extendChain(readReleaseKey, [], [list])).toEqual([]);
       },
     );
   });

@@ -80,7 +80,7 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
   async function release(version: string, key: string): Promise<string> {
     const work = cleanup.temporaryDirectory();
     const packageFiles = [writePeerPackage(work, { version, processor: process.arch }).path];
-    await writeRelease(join(work, "built"), { address: server.address, chain: chain(), packageFiles });
+    await writeRelease(join(work, "built"), { address: server.address, chain: await chain(), packageFiles });
     execFileSync("tar", ["--create", "--file=artifact.tar", "--directory=built", "."], { cwd: work });
     succeed(run([".ci/release", "sign", join(work, "artifact.tar")], secret(key)));
     return copyOf(join(checkout, "release"));
@@ -255,7 +255,10 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
 
     it("signs no key list in place of a description", async () => {
       const folder = copyOf(folders.third);
-      writeFileSync(join(folder, "update.json"), JSON.stringify({ description: chain()[0]?.signed.list }));
+      writeFileSync(
+        join(folder, "update.json"),
+        JSON.stringify({ description: (await chain())[0]?.signed.list }),
+      );
       await writeChecksums(folder);
       expect(sign(folder).stderr).toContain("does not describe a release");
     });
@@ -285,20 +288,20 @@ describe.skipIf(skipWithout(capabilities.repositories))("releases with changing 
 
   describe("the next build", () => {
     it("keeps no package that only a replaced key has signed", async () => {
-      const previous = await readPreviousRelease(folders.second, { chain: chain(), version: "4.0.0" });
+      const previous = await readPreviousRelease(folders.second, { chain: await chain(), version: "4.0.0" });
       expect(previous?.checksums.size).toBe(0);
     });
 
     it("refuses key lists that lack a published one", async () => {
       const folder = copyOf(folders.third);
       succeed(signKeys("--keys", join(folder, "keys.json")));
-      await expect(readPreviousRelease(folder, { chain: chain(), version: "4.0.0" })).rejects.toThrow(
+      await expect(readPreviousRelease(folder, { chain: await chain(), version: "4.0.0" })).rejects.toThrow(
         "lacks a list",
       );
     });
 
-    it("refuses a release key that is about to expire", () => {
-      const expiring = chain().map((list) => ({ ...list, expiresAtMs: Date.now() + 3_600_000 }));
+    it("refuses a release key that is about to expire", async () => {
+      const expiring = (await chain()).map((list) => ({ ...list, expiresAtMs: Date.now() + 3_600_000 }));
       expect(() => listForRelease(expiring)).toThrow("Replace or renew it");
     });
   });

@@ -27,7 +27,7 @@ export async function refreshAptKey({ aptDirectory, isOffline, originFile }: Apt
   const sourcesFile = join(aptDirectory, "sources.list.d/pi-controller.sources");
   const sources = await textOf(sourcesFile);
   const signedBy = SIGNED_BY.exec(sources)?.[1]?.trim() ?? "";
-  const pinned = readReleaseKey(
+  const pinned = await readReleaseKey(
     signedBy.startsWith("/") ? await textOf(signedBy) : signedBy.replace(/^ \.$/gm, ""),
   );
   const address = /^URIs:\s*(\S+?)\/*(?:\s|$)/im.exec(sources)?.[1];
@@ -36,7 +36,7 @@ export async function refreshAptKey({ aptDirectory, isOffline, originFile }: Apt
   const prefix = join(aptDirectory, "keyrings/pi-controller-");
   const texts = await Promise.all([originFile, ...globSync(`${prefix}*.json`)].map(textOf));
   if (!isOffline) texts.push(await download(`${address}/${KEYS_FILE}`));
-  const chain = followChain(pinned, texts.map(keyListsIn));
+  const chain = await followChain(readReleaseKey, { pinned }, texts.map(keyListsIn));
   const current = chain.at(-1);
   if (current === undefined) return;
 

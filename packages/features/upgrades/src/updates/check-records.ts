@@ -34,7 +34,7 @@ export class CheckRecords {
   readonly #setting: number;
   readonly #keys: PublisherKeys;
   /** A document returns the same object until a record changes. */
-  #opened = new WeakMap<SignedDescription, ReleaseDescription | undefined>();
+  #opened = new WeakMap<SignedDescription, Promise<ReleaseDescription | undefined>>();
   /** The length of the key chain with which those were verified. */
   #openedWith = 0;
 
@@ -52,9 +52,9 @@ export class CheckRecords {
   }
 
   /** Checks by nodes that lack the newest keys do not count. */
-  isCheckDue(): boolean {
+  async isCheckDue(): Promise<boolean> {
+    const { chain } = await this.#keys.current();
     const nowMs = this.#components.now();
-    const { chain } = this.#keys.current();
     const checks = this.#checks().filter(({ keyListCount }) => keyListCount >= chain.length);
     return isCheckDue(historyOf(checks, nowMs), nowMs);
   }
@@ -71,15 +71,16 @@ export class CheckRecords {
    * The newest release with the current key, so that a version that was made up with a stolen key blocks no later release.
    * Each node verifies the signature itself, so no member can invent one.
    */
-  latestRelease(): ReleaseDescription | undefined {
+  async latestRelease(): Promise<ReleaseDescription | undefined> {
     const { documents, nodes } = this.#components;
-    const keys = this.#keys.current();
+    const keys = await this.#keys.current();
     if (this.#openedWith !== keys.chain.length) this.#opened = new WeakMap();
     this.#openedWith = keys.chain.length;
-    const releases = nodes.all().flatMap((node) => {
+    const opening = nodes.all().flatMap((node) => {
       const signed = documents.node(node).collection(releasesCollection).get(OWN);
-      return (signed?.setting === this.#setting ? this.#open(signed, keys) : undefined) ?? [];
+      return signed?.setting === this.#setting ? [this.#open(signed, keys)] : [];
     });
+    const releases = (await Promise.all(opening)).filter((release) => release !== undefined);
     return releases.toSorted(compareReleases).at(-1);
   }
 
@@ -96,30 +97,31 @@ export class CheckRecords {
     return this.#putCheck(failure);
   }
 
-  #putCheck(failure: z.infer<typeof checkSchema>["failure"]): Promise<void> {
+  async #putCheck(failure: z.infer<typeof checkSchema>["failure"]): Promise<void> {
     const { documents, now } = this.#components;
+    const { chain } = await this.#keys.current();
     const checks = documents.own.collection(checksCollection);
     const last = checks.get(OWN);
     const triedAt = new Date(now()).toISOString();
     const earlier = last?.setting === this.#setting ? last.succeededAt : null;
-    return checks.put(OWN, {
+    await checks.put(OWN, {
       setting: this.#setting,
-      keyListCount: this.#keys.current().chain.length,
+      keyListCount: chain.length,
       triedAt,
       succeededAt: failure === null ? triedAt : earlier,
       failure,
     });
   }
 
-  #open(signed: SignedDescription, keys: CurrentKeys): ReleaseDescription | undefined {
-    if (this.#opened.has(signed)) return this.#opened.get(signed);
-    try {
-      this.#opened.set(signed, openDescription(signed, keys));
-    } catch (error) {
-      if (!(error instanceof MeshError)) throw error;
-      this.#opened.set(signed, undefined);
-    }
-    return this.#opened.get(signed);
+  #open(signed: SignedDescription, keys: CurrentKeys): Promise<ReleaseDescription | undefined> {
+    const opened =
+      this.#opened.get(signed) ??
+      openDescription(signed, keys).catch((error: unknown) => {
+        if (error instanceof MeshError) return undefined;
+        throw error;
+      });
+    this.#opened.set(signed, opened);
+    return opened;
   }
 }
 

@@ -49,7 +49,7 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
       implement(getUpdates, (_, call) => status(call)),
       withDryRun(
         implement(enableUpdates, async ({ address = null, password, releaseKey = null }, call) => {
-          (await updates.load()).validate({ address, releaseKey });
+          await (await updates.load()).validate({ address, releaseKey });
           setting.requireRevision(call);
           await context.confirm(password, call);
           endDryRun(call);

@@ -1,7 +1,6 @@
 // A publisher's keys over time, modelled on TUF's root metadata. Installed nodes read this format for years, so only add fields.
 // The signing scripts run without node_modules, so this file must not import a package.
 import { hash } from "node:crypto";
-import { isSignedBy, type ReleaseKey, readReleaseKey } from "./openpgp.ts";
 
 export const KEYS_FILE = "keys.json";
 /** Enough for some 500 lists. */
@@ -11,6 +10,18 @@ export const KEY_LIST_KIND = "pi-controller keys";
 const MAX_LIST_LENGTH = 32 * 1024;
 /** The most signatures that nodes accept on one file. */
 export const MAX_SIGNATURES = 8;
+
+/** The primary key of an OpenPGP key block. The block is trusted as it is, so its expiry is ignored. */
+export interface ReleaseKey {
+  /** 40 hexadecimal digits, as gpg shows them. */
+  readonly fingerprint: string;
+  readonly armoured: string;
+  /** Whether this key has made the armoured, detached signature of the text's exact bytes, with SHA-512 and at any time. */
+  hasSigned(text: string, signature: string): Promise<boolean>;
+}
+
+/** @returns undefined for anything but a public version 4 Ed25519 key */
+export type KeyReader = (armoured: string) => Promise<ReleaseKey | undefined>;
 
 export interface SignedKeyList {
   /** JSON, as text. */
@@ -43,10 +54,14 @@ export function keysFileText(chain: KeyChain): string {
 }
 
 /** Adds the offered lists that follow a chain, up to the first invalid one. Anyone can start a chain: see `followChain`. */
-export function extendChain(known: KeyChain, offered: readonly unknown[]): KeyChain {
+export async function extendChain(
+  readKey: KeyReader,
+  known: KeyChain,
+  offered: readonly unknown[],
+): Promise<KeyChain> {
   const chain = [...known];
   for (const signed of offered.slice(known.length)) {
-    const next = isSignedKeyList(signed) ? openList(signed, chain) : undefined;
+    const next = isSignedKeyList(signed) ? await openList(readKey, signed, chain) : undefined;
     if (next === undefined) break;
     chain.push(next);
   }
@@ -60,19 +75,33 @@ export function extendChain(known: KeyChain, offered: readonly unknown[]): KeyCh
  * @param offers unverified chains, the most trusted first
  * @returns an empty chain if none names the key
  */
-export function followChain(
-  pinned: ReleaseKey,
+export async function followChain(
+  readKey: KeyReader,
+  { known = [], pinned }: { readonly pinned: ReleaseKey; readonly known?: KeyChain },
   offers: readonly (readonly unknown[])[],
-  known: KeyChain = [],
-): KeyChain {
-  return offers.reduce<KeyChain>((chain, offered) => {
-    const extended = extendChain(chain, offered);
-    return namesKey(extended, pinned) ? extended : chain;
-  }, known);
+): Promise<KeyChain> {
+  let chain = known;
+  for (const offered of offers) {
+    const extended = await extendChain(readKey, chain, offered);
+    if (namesKey(extended, pinned)) chain = extended;
+  }
+  return chain;
 }
 
-export function namesKey(chain: KeyChain, { key }: ReleaseKey): boolean {
-  return chain.some(({ releaseKey, rootKey }) => rootKey.key.equals(key) || releaseKey.key.equals(key));
+export function namesKey(chain: KeyChain, { fingerprint }: ReleaseKey): boolean {
+  return chain.some(({ releaseKey, rootKey }) =>
+    [rootKey.fingerprint, releaseKey.fingerprint].includes(fingerprint),
+  );
+}
+
+/** Whether any of the signatures is the key's. */
+export async function isSignedBy(
+  key: ReleaseKey,
+  text: string,
+  signatures: readonly string[],
+): Promise<boolean> {
+  for (const signature of signatures) if (await key.hasSigned(text, signature)) return true;
+  return false;
 }
 
 /** Tells publishers apart, and stays the same as a chain grows. */
@@ -89,20 +118,24 @@ export function requiredSigners(
   if (last === undefined) return [rootKey, releaseKey];
   return [
     last.rootKey,
-    ...(rootKey.key.equals(last.rootKey.key) ? [] : [rootKey]),
-    ...(releaseKey.key.equals(last.releaseKey.key) ? [] : [releaseKey]),
+    ...(rootKey.fingerprint === last.rootKey.fingerprint ? [] : [rootKey]),
+    ...(releaseKey.fingerprint === last.releaseKey.fingerprint ? [] : [releaseKey]),
   ];
 }
 
-function openList({ list, signatures }: SignedKeyList, chain: KeyChain): KeyList | undefined {
+async function openList(
+  readKey: KeyReader,
+  { list, signatures }: SignedKeyList,
+  chain: KeyChain,
+): Promise<KeyList | undefined> {
   const fields = parseFields(list);
   if (fields.kind !== KEY_LIST_KIND || fields.previous !== (chain.at(-1)?.digest ?? null)) return undefined;
-  const rootKey = readReleaseKey(textOf(fields.rootKey));
-  const releaseKey = readReleaseKey(textOf(fields.releaseKey));
+  const rootKey = await readKey(textOf(fields.rootKey));
+  const releaseKey = await readKey(textOf(fields.releaseKey));
   const expiresAtMs = Date.parse(textOf(fields.expiresAt));
   if (rootKey === undefined || releaseKey === undefined || Number.isNaN(expiresAtMs)) return undefined;
-  const hasSigned = (key: ReleaseKey) => signatures.some((signature) => isSignedBy(key, list, signature));
-  if (!requiredSigners(chain, { releaseKey, rootKey }).every(hasSigned)) return undefined;
+  for (const key of requiredSigners(chain, { releaseKey, rootKey }))
+    if (!(await isSignedBy(key, list, signatures))) return undefined;
   return { signed: { list, signatures }, digest: hash("sha256", list), rootKey, releaseKey, expiresAtMs };
 }
 

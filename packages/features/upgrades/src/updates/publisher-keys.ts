@@ -1,8 +1,9 @@
 import { defineCollection } from "@pi-controller/document";
+import { SerialQueue } from "@pi-controller/runtime";
 import * as z from "zod";
 import type { UpdatesComponents } from "./components.ts";
-import { chainId, followChain, type KeyChain } from "./key-chain.ts";
-import type { ReleaseKey } from "./openpgp.ts";
+import { chainId, followChain, type KeyChain, type ReleaseKey } from "./key-chain.ts";
+import { readReleaseKey } from "./openpgp.ts";
 
 type Components = Pick<UpdatesComponents, "documents" | "nodes">;
 
@@ -37,38 +38,52 @@ export class PublisherKeys {
   readonly #anchor: TrustAnchor;
   /** Only grows, even if the card is full or a member withdraws its records. */
   #chain: KeyChain = [];
+  /** So that a slower verification cannot replace a longer chain. */
+  readonly #following = new SerialQueue();
 
   constructor(components: Components, anchor: TrustAnchor) {
     this.#components = components;
     this.#anchor = anchor;
   }
 
-  current(): CurrentKeys {
+  async current(): Promise<CurrentKeys> {
     const { documents, nodes } = this.#components;
     const { installedLists, key } = this.#anchor;
     const stored = [...new Set([nodes.self, ...nodes.all()])].flatMap((node) => {
       const lists = documents.node(node).collection(keyListsCollection).all();
       return [...Map.groupBy(lists, ({ chain }) => chain).values()];
     });
-    this.#chain = followChain(key, [installedLists, ...stored], this.#chain);
-    return { chain: this.#chain, releaseKey: this.#chain.at(-1)?.releaseKey ?? key };
+    const chain = await this.#follow([installedLists, ...stored]);
+    return { chain, releaseKey: chain.at(-1)?.releaseKey ?? key };
   }
 
   /** Accepts those of the lists that continue the chain. @throws MeshError as `save` */
-  learn(offered: readonly unknown[]): Promise<void> {
-    this.#chain = followChain(this.#anchor.key, [offered], this.current().chain);
-    return this.save();
+  async learn(offered: readonly unknown[]): Promise<void> {
+    await this.current();
+    await this.#follow([offered]);
+    await this.save();
   }
 
   /** Copies new lists into this node's document, so that it depends on no other member. @throws MeshError as `Collection.put` */
   async save(): Promise<void> {
-    const { chain } = this.current();
+    const { chain } = await this.current();
     const records = this.#components.documents.own.collection(keyListsCollection);
     for (const [index, { signed }] of chain.entries()) {
       // Records are read in the order of their ids.
       const id = `${chainId(chain)}/${String(index + 1).padStart(4, "0")}`;
       if (records.get(id)?.list !== signed.list) await records.put(id, { chain: chainId(chain), ...signed });
     }
+  }
+
+  #follow(offers: readonly (readonly unknown[])[]): Promise<KeyChain> {
+    return this.#following.run(async () => {
+      this.#chain = await followChain(
+        readReleaseKey,
+        { pinned: this.#anchor.key, known: this.#chain },
+        offers,
+      );
+      return this.#chain;
+    });
   }
 }
 

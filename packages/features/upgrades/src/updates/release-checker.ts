@@ -93,7 +93,7 @@ export class ReleaseChecker {
   async #takeTurn(): Promise<void> {
     const { clock, nodes } = this.#components;
     await this.keys.save();
-    if (!this.records.isCheckDue()) {
+    if (!(await this.records.isCheckDue())) {
       this.#turns = 0;
       this.#retry = undefined;
       return;
@@ -112,9 +112,9 @@ export class ReleaseChecker {
   async #fetchRelease(): Promise<ReleaseDescription> {
     const { events, nodes } = this.#components;
     const signed = await this.#download();
+    const release = await openDescription(signed, await this.keys.current());
+    const known = await this.records.latestRelease();
     this.#stopping.signal.throwIfAborted();
-    const release = openDescription(signed, this.keys.current());
-    const known = this.records.latestRelease();
     if (known !== undefined && compareReleases(release, known) < 0) {
       throw new MeshError(
         "DATA_LOSS",
@@ -139,7 +139,7 @@ export class ReleaseChecker {
         await web.text(`${address}/${DESCRIPTION_FILE}`, MAX_DESCRIPTION_BYTES, signal),
       );
       const { keyListCount = 0 } = signed;
-      if (keyListCount <= this.keys.current().chain.length) return signed;
+      if (keyListCount <= (await this.keys.current()).chain.length) return signed;
       const lists = keyListsIn(await web.text(`${address}/${KEYS_FILE}`, MAX_KEYS_BYTES, signal));
       await this.keys.learn(lists);
       if (lists.length >= keyListCount) return signed;

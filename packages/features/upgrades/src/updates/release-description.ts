@@ -3,8 +3,7 @@ import { comparePackageVersions, packageVersionSchema } from "@pi-controller/hos
 import { MeshError, parseJson, sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { MAX_PACKAGE_BYTES, releaseChangesSchema } from "../contract/index.ts";
-import { MAX_SIGNATURES } from "./key-chain.ts";
-import { isSignedBy, type ReleaseKey } from "./openpgp.ts";
+import { isSignedBy, MAX_SIGNATURES } from "./key-chain.ts";
 import type { CurrentKeys } from "./publisher-keys.ts";
 
 export const DESCRIPTION_FILE = "update.json";
@@ -60,18 +59,19 @@ export function parseSignedDescription(text: string): SignedDescription {
 }
 
 /** Verifies the signature before it reads the description. @throws MeshError DATA_LOSS */
-export function openDescription(
+export async function openDescription(
   { description, signatures }: SignedDescription,
   { chain, releaseKey }: CurrentKeys,
-): ReleaseDescription {
-  const hasSigned = (key: ReleaseKey) =>
-    signatures.some((signature) => isSignedBy(key, description, signature));
-  if (!hasSigned(releaseKey)) {
-    const former = chain.map((list) => list.releaseKey).find(hasSigned);
+): Promise<ReleaseDescription> {
+  if (!(await isSignedBy(releaseKey, description, signatures))) {
+    for (const { releaseKey: former } of chain) {
+      if (await isSignedBy(former, description, signatures))
+        refuse(
+          `The release is signed with the key ${former.fingerprint}, which its publisher has replaced. It is an outdated copy, or forged`,
+        );
+    }
     refuse(
-      former === undefined
-        ? `The release is not signed with the key ${releaseKey.fingerprint}. It was changed, or comes from another publisher`
-        : `The release is signed with the key ${former.fingerprint}, which its publisher has replaced. It is an outdated copy, or forged`,
+      `The release is not signed with the key ${releaseKey.fingerprint}. It was changed, or comes from another publisher`,
     );
   }
   const release =

@@ -1,7 +1,7 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import type { OperationPlan, OperationView, StepContext } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
-import { type Service, sleep, unlessLate } from "@pi-controller/runtime";
+import { SerialQueue, type Service, sleep, unlessLate } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Rollout } from "../contract/rollout.ts";
 import { checkFromNode, type UpdateStatus } from "../contract/updates.ts";
@@ -51,6 +51,8 @@ export class Updates implements Service {
   /** The setting that `#checker` belongs to, as text. Concurrent changes can have the same version. */
   #followed: string | undefined;
   #checker: ReleaseChecker | undefined;
+  /** Replaces one checker at a time. */
+  readonly #following = new SerialQueue();
 
   constructor(components: Components, origin: ReleaseOrigin | undefined) {
     this.#components = components;
@@ -58,21 +60,21 @@ export class Updates implements Service {
   }
 
   async start(): Promise<void> {
-    this.#current();
+    await this.#current();
   }
 
   async stop(): Promise<void> {
-    await this.#checker?.stop();
+    await this.#following.run(async () => this.#checker?.stop());
   }
 
   /** Starts or stops checking after the setting has changed. */
   async followSetting(): Promise<void> {
-    if (this.#current() === undefined) await deleteOwnRecords(this.#components);
+    if ((await this.#current()) === undefined) await deleteOwnRecords(this.#components);
   }
 
   /** @throws MeshError INVALID_ARGUMENT, naming the field, if this node could not check there */
-  validate(chosen: ChosenSource): void {
-    if (this.#sourceOf(chosen) !== undefined) return;
+  async validate(chosen: ChosenSource): Promise<void> {
+    if ((await this.#sourceOf(chosen)) !== undefined) return;
     const field = chosen.address === null && this.#origin === undefined ? "address" : "releaseKey";
     const message =
       chosen[field] === null
@@ -82,15 +84,15 @@ export class Updates implements Service {
   }
 
   /** The status while checks are on. */
-  status(): UpdateStatus {
+  async status(): Promise<UpdateStatus> {
     const { nodes, now } = this.#components;
-    const checker = this.#current();
-    const release = checker?.records.latestRelease();
+    const checker = await this.#current();
+    const release = await checker?.records.latestRelease();
     const history = checker?.records.history() ?? { success: undefined, failures: [] };
     const [failure] = history.failures;
     const problem = failure === undefined ? null : `${nodes.nameOf(failure.node)}: ${failure.message}`;
     const overdue = checker && overdueWarning(history, checker.setting.changedAt, now());
-    const keys = checker?.keys.current();
+    const keys = await checker?.keys.current();
     const root = keys?.chain.at(-1)?.rootKey;
     const expired = keys && release && expiryWarning(keys, now());
     return {
@@ -107,31 +109,31 @@ export class Updates implements Service {
   }
 
   /** The problems while checks are on. */
-  problems(): Problem[] {
-    const failures = this.#current()?.records.history().failures ?? [];
+  async problems(): Promise<Problem[]> {
+    const failures = (await this.#current())?.records.history().failures ?? [];
     const isRefused = failures.some(({ isRefusal }) => isRefusal);
-    return releaseProblems(this.status(), isRefused);
+    return releaseProblems(await this.status(), isRefused);
   }
 
   /** Checks now. A failure is part of the status. @throws MeshError FAILED_PRECONDITION if checks are off */
   async check(call: CallContext): Promise<UpdateStatus> {
-    const found = await this.#find(this.#required(), call);
-    return { ...this.status(), problem: "problem" in found ? found.problem : null };
+    const found = await this.#find(await this.#required(), call);
+    return { ...(await this.status()), problem: "problem" in found ? found.problem : null };
   }
 
   /** @param version of the setting that the asking node has. @throws MeshError as `ReleaseChecker.check` */
   async checkHere(version: number): Promise<{ version: string; keyListCount: number }> {
     await this.#components.setting.records.settled();
-    const checker = this.#required();
+    const checker = await this.#required();
     if (checker.setting.version !== version) fail("This node does not have the same setting for updates yet");
     const release = await checker.check();
-    return { version: release.version, keyListCount: checker.keys.current().chain.length };
+    return { version: release.version, keyListCount: (await checker.keys.current()).chain.length };
   }
 
   /** @throws MeshError FAILED_PRECONDITION, with advice, if there is nothing to upgrade to */
   async preview(wanted: Wanted, call: CallContext): Promise<OperationView> {
     const { nodes, operations } = this.#components;
-    const checker = this.#required();
+    const checker = await this.#required();
     const { missing, upgrade } = await this.#plan(checker, wanted);
     const downloads = missing.map(({ file, url }) => ({
       url,
@@ -148,7 +150,7 @@ export class Updates implements Service {
   /** Starts the upgrade. @throws MeshError as `preview` and `Operations.start` */
   async install(wanted: Wanted, call: CallContext): Promise<OperationView> {
     const { catalogue, operations } = this.#components;
-    const checker = this.#required();
+    const checker = await this.#required();
     const known = await this.#plan(checker, wanted);
     const version = known.missing[0]?.file.version;
     if (version === undefined)
@@ -179,7 +181,8 @@ export class Updates implements Service {
     { version, ...rollout }: Wanted,
   ): Promise<UpdatePlan> {
     const { catalogue, nodes, now, versions } = this.#components;
-    const release = records.latestRelease() ?? fail("No release is known yet. Check for updates first");
+    const release =
+      (await records.latestRelease()) ?? fail("No release is known yet. Check for updates first");
     if (version !== undefined && version !== release.version) fail(replaced(version, release.version));
     const stored = await catalogue.views();
     const { address } = source;
@@ -192,7 +195,7 @@ export class Updates implements Service {
       nodes: versions.selected(rollout),
       isAlive: (node) => nodes.isAlive(node),
     });
-    const current = keys.current();
+    const current = await keys.current();
     const expired = expiryWarning(current, now());
     const origin = `The release is signed with the key ${current.releaseKey.fingerprint}, and comes from ${new URL(address).host}.`;
     const remarks = [origin, ...(expired === undefined ? [] : [`${expired}.`]), ...plan.upgrade.remarks];
@@ -239,16 +242,17 @@ export class Updates implements Service {
     keyListCount: number,
   ): Promise<void> {
     for (let waits = 0; waits < 50; waits++) {
-      if (keys.current().chain.length >= keyListCount && records.latestRelease()?.version === version) return;
+      const { chain } = await keys.current();
+      if (chain.length >= keyListCount && (await records.latestRelease())?.version === version) return;
       await sleep(this.#components.clock, 100);
     }
     throw new MeshError("UNAVAILABLE", `It has found ${version}, which this node could not verify`);
   }
 
-  #required(): ReleaseChecker {
+  async #required(): Promise<ReleaseChecker> {
     const isOff = this.#components.setting.enabled === undefined;
     return (
-      this.#current() ??
+      (await this.#current()) ??
       fail(
         isOff
           ? "Checks for new releases are off. Turn them on first, on the Updates page or with pictl updates pi-controller enable"
@@ -258,21 +262,23 @@ export class Updates implements Service {
   }
 
   /** Replaces the checker if the setting has changed. @returns undefined if this node does not check */
-  #current(): ReleaseChecker | undefined {
-    const { enabled } = this.#components.setting;
-    const followed = enabled && JSON.stringify([enabled.version, enabled.source]);
-    if (followed === this.#followed) return this.#checker;
-    void this.#checker?.stop();
-    const source = enabled && this.#sourceOf(enabled.source);
-    this.#followed = followed;
-    this.#checker = enabled && source && new ReleaseChecker(this.#components, enabled, source);
-    this.#checker?.start();
-    return this.#checker;
+  #current(): Promise<ReleaseChecker | undefined> {
+    return this.#following.run(async () => {
+      const { enabled } = this.#components.setting;
+      const followed = enabled && JSON.stringify([enabled.version, enabled.source]);
+      if (followed === this.#followed) return this.#checker;
+      void this.#checker?.stop();
+      const source = enabled && (await this.#sourceOf(enabled.source));
+      this.#followed = followed;
+      this.#checker = enabled && source && new ReleaseChecker(this.#components, enabled, source);
+      this.#checker?.start();
+      return this.#checker;
+    });
   }
 
-  #sourceOf(chosen: ChosenSource): ReleaseSource | undefined {
+  async #sourceOf(chosen: ChosenSource): Promise<ReleaseSource | undefined> {
     const address = chosen.address ?? this.#origin?.address;
-    const key = readReleaseKey(chosen.releaseKey ?? this.#origin?.publicKey ?? "");
+    const key = await readReleaseKey(chosen.releaseKey ?? this.#origin?.publicKey ?? "");
     return address === undefined || key === undefined
       ? undefined
       : {

@@ -2,7 +2,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { buf, generatedDirectory, generateGrpc } from "./grpc.ts";
+import { buf, generatedDirectory, generateGrpc, protoPackages } from "./grpc.ts";
 
 function filesIn(directory: string): Readonly<Record<string, string>> {
   const paths = globSync("**/*.ts", { cwd: directory });
@@ -13,9 +13,9 @@ it("the .proto files pass buf's lint", () => {
   expect(() => buf("lint")).not.toThrow();
 });
 
-it("the generated gRPC code is up to date (npm run grpc)", () => {
+it.each(protoPackages)("the generated code of %s is up to date (npm run grpc)", (name) => {
   const directory = mkdtempSync(join(tmpdir(), "pi-controller-grpc-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  generateGrpc(directory);
-  expect(filesIn(generatedDirectory)).toEqual(filesIn(directory));
+  generateGrpc(name, directory);
+  expect(filesIn(generatedDirectory(name))).toEqual(filesIn(directory));
 });

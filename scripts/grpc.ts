@@ -1,11 +1,20 @@
-// `npm run grpc`: generates the gRPC edge's TypeScript from its .proto files.
+// `npm run grpc`: generates TypeScript from the .proto files.
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { repositoryRoot } from "./processes.ts";
 
 const packageDirectory = join(repositoryRoot, "packages/edges/grpc");
-export const generatedDirectory = join(packageDirectory, "src/generated");
+/** The packages with .proto files. The features' files describe other projects' protocols. */
+export const protoPackages = [
+  "packages/edges/grpc",
+  "packages/features/deployments",
+  "packages/features/kubernetes",
+];
+
+export function generatedDirectory(name: string): string {
+  return join(repositoryRoot, name, "src/generated");
+}
 
 /** Runs buf in the edge's package. @throws Error with buf's output if it fails */
 export function buf(...args: readonly string[]): void {
@@ -19,9 +28,15 @@ export function buf(...args: readonly string[]): void {
   }
 }
 
-/** Writes the messages' code, and the text of the .proto files, which a peer serves from its bundle. */
-export function generateGrpc(directory: string): void {
-  buf("generate", "--output", directory);
+/** Writes the code of one of `protoPackages` into a directory. */
+export function generateGrpc(name: string, directory: string): void {
+  const isEdge = join(repositoryRoot, name) === packageDirectory;
+  buf("generate", isEdge ? "." : join(repositoryRoot, name, "proto"), "--output", directory);
+  if (isEdge) writeProtoTexts(directory);
+}
+
+/** A peer serves the text of its API's .proto files from its bundle. */
+function writeProtoTexts(directory: string): void {
   const sources = join(packageDirectory, "proto/pi_controller/v1");
   const entries = readdirSync(sources)
     .sort()
@@ -38,6 +53,8 @@ export function generateGrpc(directory: string): void {
 }
 
 if (import.meta.main) {
-  rmSync(generatedDirectory, { recursive: true, force: true });
-  generateGrpc(generatedDirectory);
+  for (const name of protoPackages) {
+    rmSync(generatedDirectory(name), { recursive: true, force: true });
+    generateGrpc(name, generatedDirectory(name));
+  }
 }

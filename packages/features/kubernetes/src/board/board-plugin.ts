@@ -1,5 +1,6 @@
 import { existsSync, type FSWatcher, readdirSync, rmSync, watch } from "node:fs";
 import { join } from "node:path";
+import type { MessageInitShape } from "@bufbuild/protobuf";
 import {
   Client,
   credentials,
@@ -13,12 +14,13 @@ import type { Logger, Service } from "@pi-controller/runtime";
 import { Reconciler, type ReconcilerComponents } from "@pi-controller/runtime";
 import {
   type AllocateRequest,
-  type AllocateResponse,
-  devicePlugin,
-  encodeRegisterRequest,
-  type ListAndWatchResponse,
-  REGISTER_PATH,
-} from "./device-plugin-protocol.ts";
+  type AllocateResponseSchema,
+  DevicePlugin,
+  type ListAndWatchResponseSchema,
+  type RegisterRequestSchema,
+  Registration,
+} from "../generated/device_plugin_pb.ts";
+import { methodDefinition, serviceDefinition } from "../grpc-service.ts";
 
 /** The resource that a container requests to get the devices of its node's board. */
 export const BOARD_RESOURCE = "pi-controller.io/board";
@@ -80,14 +82,19 @@ export class BoardPlugin implements Service {
     // A starting kubelet removes the sockets of all plugins.
     await this.#serve(join(directory, SOCKET));
     const client = new Client(`unix:${kubelet}`, credentials.createInsecure());
-    const request = { endpoint: SOCKET, resource_name: BOARD_RESOURCE };
+    const { path, requestSerialize, responseDeserialize } = methodDefinition(Registration.method.register);
+    const request: MessageInitShape<typeof RegisterRequestSchema> = {
+      version: "v1beta1",
+      endpoint: SOCKET,
+      resourceName: BOARD_RESOURCE,
+    };
     try {
       await new Promise<void>((resolve, reject) => {
         const deadline = Date.now() + ANSWER_WITHIN_MS;
         client.makeUnaryRequest(
-          REGISTER_PATH,
-          encodeRegisterRequest,
-          () => ({}),
+          path,
+          requestSerialize,
+          responseDeserialize,
           request,
           { deadline },
           (error) => (error === null ? resolve() : reject(error)),
@@ -102,21 +109,22 @@ export class BoardPlugin implements Service {
   async #serve(socket: string): Promise<void> {
     this.#server?.forceShutdown();
     const server = new Server();
-    server.addService(devicePlugin, {
-      GetDevicePluginOptions: (_call: unknown, answer: sendUnaryData<object>) => answer(null, {}),
+    server.addService(serviceDefinition(DevicePlugin), {
+      getDevicePluginOptions: (_call: unknown, answer: sendUnaryData<object>) => answer(null, {}),
       // The stream stays open, because the board cannot disappear while its node runs.
-      ListAndWatch: (call: ServerWritableStream<object, ListAndWatchResponse>) =>
-        void call.write({ devices: [{ ID: "board", health: "Healthy" }] }),
-      Allocate: (
+      listAndWatch: (
+        call: ServerWritableStream<object, MessageInitShape<typeof ListAndWatchResponseSchema>>,
+      ) => void call.write({ devices: [{ id: "board", health: "Healthy" }] }),
+      allocate: (
         { request }: ServerUnaryCall<AllocateRequest, object>,
-        answer: sendUnaryData<AllocateResponse>,
+        answer: sendUnaryData<MessageInitShape<typeof AllocateResponseSchema>>,
       ) => {
         const devices = this.#devices().map((path) => ({
-          container_path: path,
-          host_path: path,
+          containerPath: path,
+          hostPath: path,
           permissions: "rw",
         }));
-        answer(null, { container_responses: request.container_requests.map(() => ({ devices })) });
+        answer(null, { containerResponses: request.containerRequests.map(() => ({ devices })) });
       },
     });
     rmSync(socket, { force: true });

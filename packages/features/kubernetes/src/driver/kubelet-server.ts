@@ -1,23 +1,26 @@
 import { mkdir, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import {
-  Server,
-  ServerCredentials,
-  type ServerUnaryCall,
-  type ServiceDefinition,
-  type sendUnaryData,
-  status,
-} from "@grpc/grpc-js";
+import type { DescService, MessageInitShape } from "@bufbuild/protobuf";
+import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from "@grpc/grpc-js";
 import { type Logger, type Service } from "@pi-controller/runtime";
 import {
-  driverService,
-  type KubeletClaim,
-  type PreparedDevice,
+  type Claim,
+  type Device,
+  DRAPlugin,
+  type NodePrepareResourcesRequest,
+  type NodeUnprepareResourcesRequest,
+} from "../generated/dra_pb.ts";
+import {
+  type PluginInfoSchema,
+  Registration,
   type RegistrationStatus,
-  registrationService,
-} from "./kubelet-protocol.ts";
+} from "../generated/plugin_registration_pb.ts";
+import { serviceDefinition } from "../grpc-service.ts";
 import { DRIVER } from "./names.ts";
 import { reasonOf } from "./prepared-claims.ts";
+
+export type KubeletClaim = Pick<Claim, "name" | "namespace" | "uid">;
+export type PreparedDevice = Omit<Device, "$typeName">;
 
 export interface KubeletServerComponents {
   readonly logger: Logger;
@@ -50,24 +53,24 @@ export class KubeletServer implements Service {
   async start(): Promise<void> {
     const { logger, onRegistered, prepare, unprepare } = this.#components;
     const { driver, registration } = this.#options;
-    await this.#serve(driver, driverService, {
-      NodePrepareResources: ({ claims }: { readonly claims: readonly KubeletClaim[] }) =>
+    await this.#serve(driver, DRAPlugin, {
+      nodePrepareResources: ({ claims }: NodePrepareResourcesRequest) =>
         this.#each(claims, async (claim) => ({ devices: await prepare(claim) })),
-      NodeUnprepareResources: ({ claims }: { readonly claims: readonly KubeletClaim[] }) =>
+      nodeUnprepareResources: ({ claims }: NodeUnprepareResourcesRequest) =>
         this.#each(claims, async (claim) => {
           await unprepare(claim);
           return {};
         }),
     });
     // Register last, because the kubelet calls a driver as soon as it learns of it.
-    await this.#serve(registration, registrationService, {
-      GetInfo: async () => ({
+    await this.#serve(registration, Registration, {
+      getInfo: async (): Promise<MessageInitShape<typeof PluginInfoSchema>> => ({
         type: "DRAPlugin",
         name: DRIVER,
         endpoint: driver,
-        supported_versions: ["v1.DRAPlugin"],
+        supportedVersions: ["v1.DRAPlugin"],
       }),
-      NotifyRegistrationStatus: async ({ error, plugin_registered: isRegistered }: RegistrationStatus) => {
+      notifyRegistrationStatus: async ({ error, pluginRegistered: isRegistered }: RegistrationStatus) => {
         if (isRegistered) onRegistered();
         else logger.error({ error }, "The kubelet rejected this node's pin driver");
         return {};
@@ -82,8 +85,9 @@ export class KubeletServer implements Service {
   /** Answers each claim separately, as the kubelet expects, so that one failure does not affect the others. */
   async #each<T extends object>(claims: readonly KubeletClaim[], act: (claim: KubeletClaim) => Promise<T>) {
     const answers: Record<string, T | { readonly error: string }> = {};
-    for (const claim of claims) {
-      answers[claim.uid] = await act(claim).catch((error: unknown) => {
+    for (const { name, namespace, uid } of claims) {
+      const claim = { name, namespace, uid };
+      answers[uid] = await act(claim).catch((error: unknown) => {
         this.#components.logger.warn({ error, claim }, "Failed to prepare or unprepare a pod's claim");
         return { error: reasonOf(error) };
       });
@@ -93,7 +97,7 @@ export class KubeletServer implements Service {
 
   async #serve(
     path: string,
-    service: ServiceDefinition,
+    service: DescService,
     methods: Readonly<Record<string, (request: never) => Promise<object>>>,
   ): Promise<void> {
     const server = new Server();
@@ -106,7 +110,7 @@ export class KubeletServer implements Service {
         );
       },
     ]);
-    server.addService(service, Object.fromEntries(handlers));
+    server.addService(serviceDefinition(service), Object.fromEntries(handlers));
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     await rm(path, { force: true });
     await new Promise<void>((resolve, reject) => {

@@ -11,8 +11,7 @@ import { awaitApproval } from "../wiring/claim-approval.ts";
 import { PREFERRED_DEVICES, WIRING_KEY } from "../wiring/kinds.ts";
 import { ContainerFollower } from "./container-follower.ts";
 import { deviceNames, devicesOf, offered, type SliceDevice } from "./devices.ts";
-import type { KubeletClaim, PreparedDevice } from "./kubelet-protocol.ts";
-import { KubeletServer } from "./kubelet-server.ts";
+import { type KubeletClaim, KubeletServer, type PreparedDevice } from "./kubelet-server.ts";
 import { claimPath, liveClaims } from "./live-claims.ts";
 import { PodRetries } from "./pod-retries.ts";
 import type { NodeHostPort, NodePinsPort } from "./ports.ts";
@@ -183,10 +182,10 @@ export class NodeDriver implements Service {
     }
     this.#retries.prepared(asked.uid);
     return devices.map(({ device, request }) => ({
-      request_names: [request],
-      pool_name: pool,
-      device_name: device,
-      cdi_device_ids: [`${DEVICE_KIND}=${device}`],
+      requestNames: [request],
+      poolName: pool,
+      deviceName: device,
+      cdiDeviceIds: [`${DEVICE_KIND}=${device}`],
     }));
   }
 

@@ -6,7 +6,7 @@ import {
   repeat,
   type Timer,
 } from "@pi-controller/runtime";
-import type { KubeletClaim } from "./kubelet-protocol.ts";
+import type { KubeletClaim } from "./kubelet-server.ts";
 import { allocatedDevices, type PodReference, podsUsing, type ResourceClaim } from "./resource-claim.ts";
 
 const RETRY_ANNOTATION = "pi-controller.io/retried-at";

@@ -5,7 +5,6 @@ import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { type handleUnaryCall, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { MAX_RELAYED_BYTES, type RelayRequest } from "@pi-controller/procedures/relay";
-import { encodeFields, mapFields } from "@pi-controller/runtime/protobuf";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { MembershipState } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -120,8 +119,8 @@ describe("a web function", () => {
 });
 
 describe("a gRPC function", () => {
-  const respondWith = (...fields: Parameters<typeof encodeFields>[0]) =>
-    grpcFunction((_call, respond) => respond(null, encodeFields(fields)));
+  const respondWith = (message: string) =>
+    grpcFunction((_call, respond) => respond(null, Buffer.from(message, "latin1")));
 
   it.each([
     ["InvokeFn", undefined, ""],
@@ -154,7 +153,9 @@ describe("a gRPC function", () => {
     [3, 502, "SYSTEM_ERROR"],
     [9, 502, "SYSTEM_ERROR"],
   ])("has its status %i returned as %i", async (own, http, name) => {
-    const port = await respondWith([2, own], ...mapFields(3, [["x-function-status", "OKAY"]]));
+    const port = await respondWith(
+      `\x10${String.fromCharCode(own)}\x1a\x19\x0a\x11x-function-status\x12\x04OKAY`,
+    );
     expect(await callsTo("grpc", port).invoke()).toMatchObject({
       status: http,
       headers: { "x-function-status": name },
@@ -171,7 +172,7 @@ describe("a gRPC function", () => {
   });
 
   it("fails on an invalid response message or a method other than POST", async () => {
-    const { invoke } = callsTo("grpc", await respondWith([2, "text"]));
+    const { invoke } = callsTo("grpc", await respondWith("\x12\x04text"));
     await expect(invoke()).rejects.toThrow("not a valid InvocationResponse");
     await expect(invoke({ method: "GET" })).rejects.toThrow("call it with POST");
   });

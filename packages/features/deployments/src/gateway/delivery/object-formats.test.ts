@@ -20,6 +20,17 @@ it("writes and reads the oaas-rs protobuf format by default", () => {
   expect(read(body)).toEqual(entries);
 });
 
+it.each(["__proto__", "\uFEFFa", "7"])("keeps the key %j in protobuf", (key) => {
+  const odd = new Map([[key, Buffer.from("v")]]);
+  expect(read(objectResponse({ ...found, entries: odd }).body)).toEqual(odd);
+});
+
+it("rejects protobuf with more than 16,384 entries", () => {
+  const entry = "\x22\x05\x0a\x01a\x12\x00";
+  expect(read(entry.repeat(16_384)).size).toBe(1);
+  expect(() => read(entry.repeat(16_385))).toThrow("not valid protobuf");
+});
+
 it("writes and reads the oaas-rs JSON format", () => {
   const { body } = objectResponse(found, `${JSON_TYPE}, */*`);
   expect(JSON.parse(Buffer.from(body).toString())).toEqual({
@@ -40,6 +51,7 @@ it.each([
   ["not application/x-www-form-urlencoded", "a=b", "application/x-www-form-urlencoded"],
   ["For JSON, send Content-Type", '{"entries":{}}', undefined],
   ["not valid protobuf", "\x22\x09\x0a", undefined],
+  ["not valid protobuf", "\x22\x03\x0a\x01\xff", undefined],
   ["triggers are not supported", "\x1a\x02\x0a\x00", undefined],
   ["CRDT maps are not supported", "\x22\x07\x0a\x01a\x12\x02\x10\x01", undefined],
 ])("rejects an invalid object with: %s", (message, body, type) => {

@@ -1,8 +1,9 @@
 // Objects as the original system's gateway writes them: `ObjData` of oprc-data.proto, as JSON or protobuf.
+import { create, toBinary } from "@bufbuild/protobuf";
 import type { RelayRequest, RelayResponse } from "@pi-controller/procedures/relay";
-import { DecodedFields, encodeFields, mapFields } from "@pi-controller/runtime/protobuf";
 import { fieldError, MeshError, parseInput, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
+import { ObjDataSchema } from "../../generated/oprc_pb.ts";
 import {
   type ListQuery,
   listedPrefix,
@@ -10,6 +11,7 @@ import {
   type ObjectEntries,
   type ObjectPage,
 } from "../../store/object-store.ts";
+import { decodeMessage } from "./decode-message.ts";
 
 const BYTES_TYPE = 0;
 const NO_TRIGGERS = "must be empty: triggers are not supported";
@@ -58,15 +60,11 @@ function entriesOfJson(body: Uint8Array): ObjectEntries {
 
 function entriesOfProtobuf(body: Uint8Array): ObjectEntries {
   try {
-    const fields = new DecodedFields(body);
-    if (fields.bytes(3).byteLength > 0) throw fieldError("Invalid object", "event", NO_TRIGGERS);
-    return new Map(
-      fields.messages(4).map((entry) => {
-        const value = new DecodedFields(entry.bytes(2));
-        if (value.integer(2) !== BYTES_TYPE) throw fieldError("Invalid object", "type", ONLY_BYTES);
-        return [entry.text(1), value.bytes(1)];
-      }),
-    );
+    const { entries, event } = decodeMessage(ObjDataSchema, body);
+    if (event.byteLength > 0) throw fieldError("Invalid object", "event", NO_TRIGGERS);
+    if (Object.values(entries).some(({ type }) => type !== BYTES_TYPE))
+      throw fieldError("Invalid object", "type", ONLY_BYTES);
+    return new Map(Object.entries(entries).map(([key, { data }]) => [key, data]));
   } catch (error) {
     if (error instanceof MeshError) throw error;
     const message = "The object is not valid protobuf. For JSON, send Content-Type: application/json";
@@ -92,13 +90,11 @@ export function objectResponse({ classId, entries, id, partition }: FoundObject,
       Buffer.from(JSON.stringify({ metadata, event: null, entries: Object.fromEntries(values) })),
     );
   }
-  const metadata = encodeFields([
-    [1, classId],
-    [2, partition],
-    [4, id],
-  ]);
-  const values = Array.from(entries, ([key, data]) => [key, encodeFields([[1, data]])] as const);
-  return respond("application/x-protobuf", encodeFields([[1, metadata], ...mapFields(4, values)]));
+  const message = create(ObjDataSchema, {
+    metadata: { clsId: classId, partitionId: partition, objectId: id },
+    entries: Object.fromEntries(Array.from(entries, ([key, data]) => [key, { data }])),
+  });
+  return respond("application/x-protobuf", toBinary(ObjDataSchema, message));
 }
 
 /** @param query of the URL @throws MeshError INVALID_ARGUMENT */

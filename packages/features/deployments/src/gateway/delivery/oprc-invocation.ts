@@ -1,6 +1,8 @@
 // The messages of `oprc.OprcFunction`, as in oprc-invoke.proto of the original system.
+import { create, toBinary } from "@bufbuild/protobuf";
 import { FUNCTION_STATUS_HEADER, type RelayResponse } from "@pi-controller/procedures/relay";
-import { DecodedFields, encodeFields, mapFields } from "@pi-controller/runtime/protobuf";
+import { InvocationRequestSchema, InvocationResponseSchema } from "../../generated/oprc_pb.ts";
+import { decodeMessage } from "./decode-message.ts";
 import { type Invocation, invalidAnswer } from "./function-client.ts";
 
 export interface InvocationResponse {
@@ -23,23 +25,24 @@ const MAX_HEADER_CHARACTERS = 16 * 1024;
 
 /** Encodes an `InvocationRequest`, or with an object id an `ObjectInvocationRequest`. Headers become options. */
 export function encodeInvocation({ binding, classId, objectId, partition, request }: Invocation): Uint8Array {
-  return encodeFields([
-    [1, partition],
-    [3, classId],
-    [4, binding],
-    ...mapFields(5, Object.entries(request.headers)),
-    [6, request.body],
-    [7, objectId],
-  ]);
+  const message = create(InvocationRequestSchema, {
+    partitionId: partition,
+    clsId: classId,
+    fnId: binding,
+    options: request.headers,
+    payload: request.body,
+    objectId,
+  });
+  return toBinary(InvocationRequestSchema, message);
 }
 
 /** @throws MeshError UNAVAILABLE if the message is invalid */
 export function decodeInvocationResponse(message: Uint8Array): InvocationResponse {
   let response: InvocationResponse;
   try {
-    const fields = new DecodedFields(message);
-    const headers = fields.messages(3).map((entry) => [entry.text(1).toLowerCase(), entry.text(2)] as const);
-    response = { payload: fields.bytes(1), status: fields.integer(2), headers: Object.fromEntries(headers) };
+    const { headers, payload, status } = decodeMessage(InvocationResponseSchema, message);
+    const lowerCase = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);
+    response = { payload, status, headers: Object.fromEntries(lowerCase) };
   } catch {
     throw invalidAnswer("is not a valid InvocationResponse");
   }

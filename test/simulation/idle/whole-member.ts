@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { processGuard } from "@pi-controller/hardware";
 import { RecentLines } from "@pi-controller/logs/recent-lines";
 import { type Clock, plainKeys, seededRandom, silentLogger } from "@pi-controller/runtime";
-import { watchFileWork } from "@pi-controller/runtime/testing";
+import { watchThreadWork } from "@pi-controller/runtime/testing";
 import { TrustStore } from "@pi-controller/trust";
 import { type Config, loadConfig } from "../../../peer/src/config/config.ts";
 import type { PeerEnvironment } from "../../../peer/src/context.ts";
@@ -47,12 +47,12 @@ export async function wholeMember(directory: string, clock: Clock): Promise<Memb
   });
 }
 
-const isUsingFiles = watchFileWork();
+const isUsingThreads = watchThreadWork();
 
 /** Resolves when no file operation is under way, so that a virtual clock does not run ahead of real ones. */
 export async function filesSettled(): Promise<void> {
   do await setImmediate();
-  while (isUsingFiles());
+  while (isUsingThreads());
 }
 
 async function foundMesh(config: Config): Promise<void> {

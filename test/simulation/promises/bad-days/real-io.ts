@@ -3,7 +3,7 @@ import { open } from "node:fs/promises";
 import { createRequire, syncBuiltinESMExports } from "node:module";
 import { Socket } from "node:net";
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { watchFileWork } from "@pi-controller/runtime/testing";
+import { watchThreadWork } from "@pi-controller/runtime/testing";
 
 type Method = (...args: unknown[]) => unknown;
 
@@ -21,7 +21,7 @@ const CIPHER_METHODS = [
 /** The turns of the event loop that a message needs to cross a new loopback connection. */
 const SOCKET_TURNS = 4;
 
-const isUsingFiles = watchFileWork();
+const isUsingThreads = watchThreadWork();
 
 type Classes<Name extends string> = Record<Name, { prototype: object }>;
 const requireInDocument = createRequire(new URL("../../../../packages/core/document/", import.meta.url));
@@ -70,7 +70,7 @@ export class RealIo {
   /** Resolves when no real work is under way, so that virtual time may pass. */
   readonly settle = async (): Promise<void> => {
     await setImmediate();
-    for (let turn = 1; this.#turnsLeft-- > 0 || this.#inThreads > 0 || isUsingFiles(); turn++) {
+    for (let turn = 1; this.#turnsLeft-- > 0 || this.#inThreads > 0 || isUsingThreads(); turn++) {
       // On a busy machine, spinning would take the processor from the threads.
       await (turn % (4 * SOCKET_TURNS) === 0 ? setTimeout(1) : setImmediate());
     }

@@ -1,12 +1,12 @@
-import { VirtualClock, watchFileWork } from "@pi-controller/runtime/testing";
+import { VirtualClock, watchThreadWork } from "@pi-controller/runtime/testing";
 
 const MAX_STEP_MS = 100;
 /** Work that takes longer than this is taken to hang. */
 const MAX_WAIT_MS = 3_600_000;
 
-const isUsingFiles = watchFileWork();
+const isUsingThreads = watchThreadWork();
 
-/** A virtual clock that stands still while files are read or written, so that a slow disk causes no timeout. */
+/** A virtual clock that stands still while files or signatures are worked on, so that a slow machine causes no timeout. */
 export function createTestClock(startMs: number | undefined): VirtualClock {
   return new VirtualClock({ ...(startMs !== undefined && { startMs }), settle });
 }
@@ -15,7 +15,7 @@ export function createTestClock(startMs: number | undefined): VirtualClock {
 function settle(): Promise<void> {
   return new Promise((resolve) => {
     const check = (): void => {
-      if (isUsingFiles()) setTimeout(check, 1);
+      if (isUsingThreads()) setTimeout(check, 1);
       else resolve();
     };
     setImmediate(check);

@@ -1,12 +1,11 @@
 import type { Connection } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
-import type { Clock, Logger } from "@pi-controller/runtime";
+import { type Clock, errorMessage, type Logger } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { MEMBER_HANDSHAKE_TIMEOUT_MS } from "../gating/readiness.ts";
 import type { Circuit, Circuits } from "../relay/ports.ts";
 import { NotConnectedError } from "../request-calls.ts";
 import type { Node } from "./create-node.ts";
-import { explainDialError } from "./dial-plan.ts";
 import { closeConnection, type PeerLink } from "./peer-link.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import { type Route, sendRequest } from "./request-sender.ts";
@@ -73,7 +72,7 @@ export class Libp2pCircuits implements Circuits {
       const options = { force: true, signal: AbortSignal.timeout(MEMBER_HANDSHAKE_TIMEOUT_MS) };
       return circuitOf(this.#components.clock, await links.open(await node.dial(address, options)));
     } catch (error) {
-      throw new NotConnectedError(target, explainDialError(error).reason);
+      throw new NotConnectedError(target, errorMessage(error));
     }
   }
 

@@ -1,0 +1,106 @@
+// What only real circuits have: libp2p's timers, buffers and limits. The relay contract covers the rest.
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
+import { type Circuit, RESERVATION_MS } from "../relay/ports.ts";
+import { createTestPeer, type TestPeer } from "../testing/libp2p-peer.ts";
+import { KEEP_ALIVE_INTERVAL_MS } from "./peer-link.ts";
+
+const MEGABYTE = 1024 * 1024;
+const OPTIONS = { timeoutMs: 30_000 };
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+/** @param relay a peer to connect to */
+async function startPeer(relay?: TestPeer): Promise<TestPeer> {
+  const peer = await createTestPeer();
+  peer.network.handle("test.drop", async () => new Uint8Array());
+  await peer.network.start(new AbortController().signal);
+  onTestFinished(() => peer.network.stop());
+  if (relay === undefined) return peer;
+  await peer.network.dial({ addresses: relay.network.status().addresses }, OPTIONS.timeoutMs);
+  return peer;
+}
+
+async function startChain() {
+  const relay = await startPeer();
+  const [origin, target] = [await startPeer(relay), await startPeer(relay)];
+  const reserve = (peer = target) => peer.circuits.reserve(relay.network.self);
+  const dial = (peer = target) => origin.circuits.dial(relay.network.self, peer.network.self);
+  /** Advances in steps, and lets the pings be answered in between. */
+  async function passTime(durationMs: number): Promise<void> {
+    for (let passedMs = 0; passedMs < durationMs; passedMs += KEEP_ALIVE_INTERVAL_MS) {
+      await vi.advanceTimersByTimeAsync(KEEP_ALIVE_INTERVAL_MS);
+      for (const { network } of [origin, target]) {
+        await network.request(relay.network.self, "test.drop", new Uint8Array(), OPTIONS);
+        await relay.network.request(network.self, "test.drop", new Uint8Array(), OPTIONS);
+      }
+    }
+  }
+  return { relay, reserve, dial, passTime };
+}
+
+function send(circuit: Circuit, bytes = 0): Promise<Uint8Array> {
+  return circuit.request("test.drop", new Uint8Array(bytes), OPTIONS);
+}
+
+/** libp2p times its reservations with `AbortSignal.timeout`, which fake timers do not reach by themselves. */
+function fakeTimers(): void {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true, advanceTimeDelta: 1 });
+  vi.spyOn(AbortSignal, "timeout").mockImplementation((delayMs) => {
+    const timeout = new AbortController();
+    setTimeout(() => timeout.abort(), delayMs);
+    return timeout.signal;
+  });
+}
+
+it("lets a reservation lapse, and keeps the circuit that used it", async () => {
+  fakeTimers();
+  const { reserve, dial, passTime } = await startChain();
+  await reserve();
+  const circuit = await dial();
+  for (let passedMs = 0; passedMs < 3 * RESERVATION_MS; passedMs += KEEP_ALIVE_INTERVAL_MS) {
+    await passTime(KEEP_ALIVE_INTERVAL_MS);
+    await send(circuit);
+  }
+  await expect(dial()).rejects.toThrow("NO_RESERVATION");
+});
+
+it("keeps a reservation for its whole time each time that it is made", async () => {
+  fakeTimers();
+  const { reserve, dial, passTime } = await startChain();
+  for (let count = 0; count < 3; count++) {
+    await reserve();
+    await passTime(RESERVATION_MS - 2 * KEEP_ALIVE_INTERVAL_MS);
+  }
+  await expect(send(await dial())).resolves.toHaveLength(0);
+});
+
+it("keeps no copy of what it has relayed", async () => {
+  setFlagsFromString("--expose-gc");
+  const collectGarbage = runInNewContext("gc") as () => void;
+  const heldBytes = () => {
+    collectGarbage();
+    return process.memoryUsage().arrayBuffers;
+  };
+  const { reserve, dial } = await startChain();
+  await reserve();
+  const circuit = await dial();
+  const limit = heldBytes() + 8 * MEGABYTE;
+  for (let count = 0; count < 6; count++) await send(circuit, 4 * MEGABYTE);
+  await expect.poll(heldBytes, { interval: 500, timeout: 10_000 }).toBeLessThan(limit);
+});
+
+it("carries more circuits through one relay than libp2p's default limits allow", async () => {
+  const { relay, reserve, dial } = await startChain();
+  const circuits: Circuit[] = [];
+  for (let count = 0; count < 35; count++) {
+    const target = await startPeer(relay);
+    await reserve(target);
+    circuits.push(await dial(target));
+  }
+  await expect(Promise.all(circuits.map((circuit) => send(circuit)))).resolves.toHaveLength(35);
+});

@@ -3,6 +3,7 @@ import type { CircuitRelayService } from "@libp2p/circuit-relay-v2";
 import type { GossipSub } from "@libp2p/gossipsub";
 import type { Identify } from "@libp2p/identify";
 import type { Connection, ConnectionGater, Libp2p, PrivateKey } from "@libp2p/interface";
+import { noise } from "@libp2p/noise";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
@@ -23,7 +24,6 @@ import { isDirect, machineOf } from "./dial-plan.ts";
 import { gossipOptions } from "./gossip-options.ts";
 import { PENDING_HANDSHAKES } from "./libp2p-gater.ts";
 import { networkProtector } from "./network-protector.ts";
-import { noiseWithCheapReads } from "./noise-reads.ts";
 import { silentLibp2pLogger } from "./silent-logger.ts";
 
 export interface NodeOptions {
@@ -85,10 +85,10 @@ export async function createNode(
 ): Promise<Node> {
   const peer = peerIdFromPrivateKey(privateKey).toString();
   const { listen } = options;
-  const gossip = options.gossip ? await import("./gossip-services.ts") : undefined;
+  const member = options.gossip ? await import("./member-services.ts") : undefined;
   // The network cipher ends a stranger's connection sooner.
   const handshakeMs = networkKey === undefined ? HANDSHAKE_TIMEOUT_MS : MEMBER_HANDSHAKE_TIMEOUT_MS;
-  const maxStreams = MAX_STREAMS_PER_CONNECTION + (gossip ? MAX_CIRCUITS_PER_CONNECTION : 0);
+  const maxStreams = MAX_STREAMS_PER_CONNECTION + (member ? MAX_CIRCUITS_PER_CONNECTION : 0);
   let listeners: Listeners | undefined;
   const node = await createLibp2p<Services>({
     privateKey,
@@ -105,9 +105,9 @@ export async function createNode(
     },
     transports: [
       tcp({ maxConnections: options.maxConnections + MAX_PENDING_INBOUND }),
-      ...(gossip ? [gossip.circuitRelayTransport(relayTransportOptions)] : []),
+      ...(member ? [member.circuitRelayTransport(relayTransportOptions)] : []),
     ],
-    connectionEncrypters: [noiseWithCheapReads],
+    connectionEncrypters: [noise()],
     streamMuxers: [
       yamux({
         // The request protocol has its own keep-alive, which also closes dead connections.
@@ -144,15 +144,15 @@ export async function createNode(
         listeners = { getAddrs: () => transportManager.getAddrs().filter((own) => isDirect(own.toString())) };
         return listeners;
       },
-      ...(gossip && {
-        identify: gossip.identify({
+      ...(member && {
+        identify: member.identify({
           protocolPrefix: protocolPrefix(options.meshName),
           // The gossip overlay runs identify after the introduction.
           runOnConnectionOpen: false,
           timeout: handshakeMs,
         }),
-        gossipsub: gossip.gossipsub(gossipOptions),
-        relay: gossip.circuitRelayServer(relayServerOptions(options.maxConnections)),
+        gossipsub: member.gossipsub(gossipOptions),
+        relay: member.circuitRelayServer(relayServerOptions(options.maxConnections)),
       }),
     },
   });

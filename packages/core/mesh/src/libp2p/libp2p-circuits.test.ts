@@ -16,7 +16,7 @@ afterEach(() => {
 
 /** @param relay a peer to connect to */
 async function startPeer(relay?: TestPeer): Promise<TestPeer> {
-  const peer = await createTestPeer();
+  const peer = await createTestPeer({ networkKey: new Uint8Array(32).fill(1) });
   peer.network.handle("test.drop", async () => new Uint8Array());
   await peer.network.start(new AbortController().signal);
   onTestFinished(() => peer.network.stop());

@@ -6,7 +6,7 @@ import type { ConnectionGater } from "../gating/ports.ts";
 import { type Gossip, type GossipMessage, MAX_GOSSIP_BYTES } from "../network.ts";
 import { protocolPrefix } from "./create-node.ts";
 
-/** Passed in, because importing the enum would load all of gossipsub; see gossip-services.ts. */
+/** Passed in, because importing the enum would load all of gossipsub; see member-services.ts. */
 type Verdicts = typeof TopicValidatorResult;
 
 /** gossipsub documents this method with its option `asyncValidation`, but leaves it out of its interface. */

@@ -133,7 +133,7 @@ class Libp2pNetwork implements Network {
       },
       { ...this.#options, gossip: this.#gossip !== undefined },
     );
-    const verdicts = this.#gossip && (await import("./gossip-services.ts")).TopicValidatorResult;
+    const verdicts = this.#gossip && (await import("./member-services.ts")).TopicValidatorResult;
     signal.throwIfAborted();
     const overlay = new GossipOverlay({ ...this.#components, node });
     node.addEventListener("connection:open", ({ detail }) => this.#onConnection(links, detail));

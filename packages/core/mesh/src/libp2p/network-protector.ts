@@ -1,10 +1,9 @@
-import type { ConnectionProtector, MessageStream, MultiaddrConnection } from "@libp2p/interface";
+import type { ConnectionProtector, MultiaddrConnection } from "@libp2p/interface";
 import { preSharedKey } from "@libp2p/pnet";
 import { byteStream } from "@libp2p/utils";
 import { type Clock, type Logger, limitedLogger } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { machineOf } from "./dial-plan.ts";
-import { skipUnheardEvents } from "./request-stream.ts";
 
 /** The deadline for a dialler to show that it has the key, which takes one round trip. */
 const KEY_TIMEOUT_MS = 5_000;
@@ -33,10 +32,10 @@ export function networkProtector(components: {
   return {
     /** @throws MeshError PERMISSION_DENIED for a dialler with another key; libp2p's error on a timeout */
     async protect(stream, options = {}) {
-      if (stream.direction === "outbound") return encipher(stream, options.signal);
+      if (stream.direction === "outbound") return pnet.protect(stream, options);
       const timeout = AbortSignal.timeout(KEY_TIMEOUT_MS);
       const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
-      const enciphered = await encipher(stream, signal);
+      const enciphered = await pnet.protect(stream, { signal });
       const bytes = byteStream(enciphered);
       const first = await bytes.read({ bytes: FIRST_MESSAGE.byteLength, signal });
       if (!FIRST_MESSAGE.equals(first.subarray())) {
@@ -49,11 +48,4 @@ export function networkProtector(components: {
       return enciphered;
     },
   };
-
-  async function encipher(stream: MessageStream, signal: AbortSignal | undefined): Promise<MessageStream> {
-    const enciphered = await pnet.protect(stream, signal && { signal });
-    skipUnheardEvents(stream);
-    skipUnheardEvents(enciphered);
-    return enciphered;
-  }
 }

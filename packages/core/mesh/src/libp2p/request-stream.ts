@@ -1,4 +1,4 @@
-import type { MessageStream, Stream } from "@libp2p/interface";
+import type { Stream } from "@libp2p/interface";
 import { toError } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { encodeFrame, FRAME_PAYLOAD_BYTES, type Frame, FrameReader } from "./request-frames.ts";
@@ -32,18 +32,6 @@ export function readFrames(stream: Stream, listeners: FrameListeners): void {
   stream.addEventListener("close", () => listeners.onClose(), { once: true });
 }
 
-/**
- * Keeps a stream from creating events that have no listener. @libp2p/utils 7.4.9 dispatches `idle` after every write, in each
- * of a connection's four layers, although only a stream that is closing waits for it.
- */
-export function skipUnheardEvents(stream: MessageStream): void {
-  stream.safeDispatchEvent = dispatchIfHeard;
-}
-
-function dispatchIfHeard(this: MessageStream, type: string, init?: { readonly detail?: unknown }): boolean {
-  return this.listenerCount(type) === 0 || this.dispatchEvent(new CustomEvent(type, init));
-}
-
 /** A multi-frame payload. Its frames are generated lazily, as the stream accepts them. */
 interface Bulk {
   readonly id: number;
@@ -68,7 +56,6 @@ export class RequestOutbox {
 
   constructor(stream: Stream) {
     this.#stream = stream;
-    skipUnheardEvents(stream);
   }
 
   /** False if the peer reads too slowly to queue another payload of this size. */

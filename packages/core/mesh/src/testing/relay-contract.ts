@@ -168,7 +168,9 @@ export function describeRelayContract(name: string, make: () => Promise<Contract
     it("follows the introductions of its two ends", async () => {
       const asked: NodeId[] = [];
       const { mesh, origin, target, echo } = await startChain({
-        introduce: async (_, send) => void (await send(NOTHING)),
+        introduce: async (_, send) => {
+          await send(NOTHING);
+        },
         answer: async (from) => {
           asked.push(from);
           return NOTHING;

@@ -25,7 +25,6 @@ const completionCommand: CustomCommand = {
   run: async (args, { terminal }) => terminal.print(completionScript(readArguments(args, {}).words[0])),
 };
 
-/** Functions, so that the bundle evaluates only the command that runs. */
 const ownCommands: Readonly<Record<string, () => CustomCommand>> = {
   "account get": () => whoamiCommand,
   "account recover": () => recoverCommand,

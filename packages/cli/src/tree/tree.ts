@@ -1,4 +1,4 @@
-// All commands by their names. The names come from the index, so only `load` evaluates a feature.
+// All commands by their names.
 import { builtInCommands, type NamedCommand } from "../built-in.ts";
 import { indexedProcedures, type Place } from "../command-index.ts";
 import { type Command, commandOf } from "../commands.ts";

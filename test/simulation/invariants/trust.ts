@@ -13,7 +13,7 @@ const IN_FLIGHT_MS = 3_000;
 
 /**
  * A revoked node is excluded: no peer that knows of the revocation is connected to it, and once all know, its writes reach
- * nobody. Eventually all know, and none lists it. All members hold the same statements and secret.
+ * nobody. Eventually all know, and none lists it. All members hold the same statements.
  */
 export class TrustHolds implements Invariant {
   readonly name = "trust";

@@ -1,8 +1,8 @@
 // A Pi's pins in the file of test/pigpiod/mock-registers.c, as the kernel's driver and the output guard would use them.
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import type { GuardConnection, LineConfig, LineLevel } from "@pi-controller/hardware";
-import { checkNotPulsing, dmaSwitcher, softwarePwm, timerSwitcher } from "@pi-controller/hardware/testing";
+import type { GuardConnection, LineConfig, LineLevel, PwmDriver } from "@pi-controller/hardware";
+import { checkNotPulsing, DmaSwitcher, softwarePwm, timerSwitcher } from "@pi-controller/hardware/testing";
 import { type Logger, systemClock } from "@pi-controller/runtime";
 
 /** Byte offsets: GPFSEL0 and GPPUPPDN0, which cover GPIO0 to 9, and the fields of `mock`. */
@@ -24,9 +24,12 @@ export class DmaBoard implements Disposable {
   }
 
   /** Software PWM as a peer has it. Timers stand in for the thread, which needs the kernel's GPIO. */
-  drivers(logger: Logger, deadlines?: GuardConnection["deadlines"]) {
+  drivers(
+    logger: Logger,
+    deadlines?: GuardConnection["deadlines"],
+  ): { pwm: PwmDriver; switcher: DmaSwitcher } {
     const components = { clock: systemClock(), deadlines, gpio: this, logger };
-    const switcher = dmaSwitcher({ ...components, thread: timerSwitcher(components) }, this.#directory);
+    const switcher = new DmaSwitcher({ ...components, thread: timerSwitcher(components) }, this.#directory);
     return { switcher, pwm: softwarePwm({ gpio: this, switcher }, { lines: [5, 6], hasDma: true }) };
   }
 

@@ -25,11 +25,6 @@ export interface DmaSwitcherComponents extends Pick<GuardedDriverComponents, "de
   readonly thread: LineSwitcher;
 }
 
-export interface DmaSwitcher extends LineSwitcher {
-  /** The calls with which the guard makes a line safe, whatever has become of the program. `safe` is not inverted. */
-  guardCalls(line: number, safe: LineConfig): string;
-}
-
 const RENEW_EVERY_MS = 500;
 /** How long a signal that is too fast for the thread waits for the program to start. Calls for other signals wait too. */
 const START_WAIT_MS = 3_000;
@@ -51,137 +46,155 @@ export function checkNotPulsing(directory: string, line: number): void {
 }
 
 /** Has `dma-program.ts` make the signals whose frequency pigpio offers. The program runs only while there is such a signal. */
-export function dmaSwitcher(components: DmaSwitcherComponents, directory: string): DmaSwitcher {
-  const { clock, deadlines, gpio, logger, thread } = components;
-  const queue = deviceQueue();
-  const signals = new Map<number, LineSignal>();
-  const safeLevels = new Map<number, Level>();
+export class DmaSwitcher implements LineSwitcher {
+  readonly #components: DmaSwitcherComponents;
+  readonly #directory: string;
+  readonly #queue = deviceQueue();
+  readonly #signals = new Map<number, LineSignal>();
+  readonly #safeLevels = new Map<number, Level>();
   /** The lines that the program drives, each with its safe level. */
-  const pulsing = new Map<number, Level>();
+  readonly #pulsing = new Map<number, Level>();
   /** The lines that are not as their signal says, because the program was not running. */
-  const waiting = new Set<number>();
+  readonly #waiting = new Set<number>();
   /** The lines that DMA has had, which the guard or `onLost` may have made inputs; each with its off level. */
-  const lent = new Map<number, Level>();
-  let program: DmaConnection | undefined;
+  readonly #lent = new Map<number, Level>();
+  #program: DmaConnection | undefined;
   /** Why the program did not start. It is tried again once all its signals have ended. */
-  let problem: string | undefined;
-  let renewal: Timer | undefined;
+  #problem: string | undefined;
+  #renewal: Timer | undefined;
 
-  async function drive(line: number, signal: LineSignal): Promise<void> {
+  constructor(components: DmaSwitcherComponents, directory: string) {
+    this.#components = components;
+    this.#directory = directory;
+  }
+
+  async change(line: number, signal: LineSignal): Promise<void> {
+    await this.#queue.run(async () => {
+      this.#signals.set(line, signal);
+      if (needsDma(signal))
+        await unlessLate(this.#components.clock, START_WAIT_MS, this.#start(), async () => {});
+      await this.#drive(line, signal);
+    });
+  }
+
+  async halt(line: number): Promise<void> {
+    await this.#queue.run(async () => {
+      const off = this.#lent.get(line);
+      this.#signals.delete(line);
+      await (off === undefined ? this.#components.thread.halt(line) : this.#hold(line, off));
+    });
+  }
+
+  /** The calls with which the guard makes a line safe, whatever has become of the program. `safe` is not inverted. */
+  guardCalls(line: number, safe: LineConfig): string {
+    const calls = this.#components.gpio.guardCalls(line, safe);
+    if (!DMA_LINES.includes(line)) return calls;
+    if (safe.direction === "output") this.#safeLevels.set(line, safe.level);
+    else this.#safeLevels.delete(line);
+    const disconnect =
+      safe.direction === "output" ? this.#components.gpio.guardCalls(line, pulledTo(safe.level)) : calls;
+    return `${disconnect};file,${markerOf(this.#directory, line)};${calls}`;
+  }
+
+  async #drive(line: number, signal: LineSignal): Promise<void> {
     const off = levelWhen(false, signal.inverted);
     const dma = dmaSignalOf(line, signal);
-    if (dma !== undefined) void start();
+    if (dma !== undefined) void this.#start();
     if (dma !== undefined && (dma.steps === 0 || dma.steps === dma.range))
-      return hold(line, dma.steps === 0 ? "low" : "high");
-    if (dma !== undefined && program?.isReady === true && !pulsing.has(line)) await hold(line, off);
-    if (dma !== undefined && program?.isReady === true) {
-      const safe = safeLevels.get(line) ?? off;
-      pulsing.set(line, safe);
-      lent.set(line, off);
-      return program.send(line, Number(safe === "high"), dma.hertz, dma.steps);
+      return this.#hold(line, dma.steps === 0 ? "low" : "high");
+    if (dma !== undefined && this.#program?.isReady === true && !this.#pulsing.has(line))
+      await this.#hold(line, off);
+    if (dma !== undefined && this.#program?.isReady === true) {
+      const safe = this.#safeLevels.get(line) ?? off;
+      this.#pulsing.set(line, safe);
+      this.#lent.set(line, off);
+      return this.#program.send(line, Number(safe === "high"), dma.hertz, dma.steps);
     }
-    if (needsDma(signal) || lent.has(line)) await hold(line, off);
+    if (needsDma(signal) || this.#lent.has(line)) await this.#hold(line, off);
     if (needsDma(signal))
       throw new MeshError(
         "UNAVAILABLE",
-        `PWM above 100 Hz needs DMA. ${problem ?? "Its process is still starting"}`,
+        `PWM above 100 Hz needs DMA. ${this.#problem ?? "Its process is still starting"}`,
       );
-    await thread.change(line, signal);
+    await this.#components.thread.change(line, signal);
   }
 
   /** Ends the pulses of the thread or the program, and has the kernel drive a steady level. */
-  async function hold(line: number, level: Level): Promise<void> {
-    await thread.halt(line);
-    if (pulsing.has(line)) await program?.send(line, Number(level === "high"));
-    pulsing.delete(line);
-    await gpio.configure(
+  async #hold(line: number, level: Level): Promise<void> {
+    await this.#components.thread.halt(line);
+    if (this.#pulsing.has(line)) await this.#program?.send(line, Number(level === "high"));
+    this.#pulsing.delete(line);
+    await this.#components.gpio.configure(
       new Map([[line, { direction: "output", activeLow: false, drive: "push-pull", level }]]),
     );
-    lent.delete(line);
+    this.#lent.delete(line);
   }
 
   /** Resolves once the program is ready, or has failed. */
-  async function start(): Promise<void> {
-    renewal ??= repeat(clock, RENEW_EVERY_MS, renew, (error) =>
-      logger.debug({ error }, "Failed to renew PWM by DMA"),
+  async #start(): Promise<void> {
+    this.#renewal ??= repeat(
+      this.#components.clock,
+      RENEW_EVERY_MS,
+      () => this.#renew(),
+      (error) => this.#components.logger.debug({ error }, "Failed to renew PWM by DMA"),
     );
-    if (program !== undefined || problem !== undefined) return program?.started;
-    program = new DmaConnection({ clock, onLost }, `${directory}/socket`);
-    await program.started;
-    for (const line of dmaLines()) waiting.add(line);
+    if (this.#program !== undefined || this.#problem !== undefined) return this.#program?.started;
+    this.#program = new DmaConnection(
+      { clock: this.#components.clock, onLost: (reason) => this.#onLost(reason) },
+      `${this.#directory}/socket`,
+    );
+    await this.#program.started;
+    for (const line of this.#dmaLines()) this.#waiting.add(line);
   }
 
-  async function renew(): Promise<void> {
-    for (const line of waiting) {
-      queue
-        .run(() => resume(line))
-        .catch((error: unknown) => logger.debug({ error, line }, "Failed to resume PWM"));
+  async #renew(): Promise<void> {
+    for (const line of this.#waiting) {
+      this.#queue
+        .run(() => this.#resume(line))
+        .catch((error: unknown) => this.#components.logger.debug({ error, line }, "Failed to resume PWM"));
     }
-    if (dmaLines().length === 0 && pulsing.size === 0 && waiting.size === 0) {
-      renewal?.cancel();
-      program?.close();
-      renewal = program = problem = undefined;
+    if (this.#dmaLines().length === 0 && this.#pulsing.size === 0 && this.#waiting.size === 0) {
+      this.#renewal?.cancel();
+      this.#program?.close();
+      this.#renewal = this.#program = this.#problem = undefined;
     }
-    if (program?.isReady === true) await program.send();
+    if (this.#program?.isReady === true) await this.#program.send();
   }
 
   /** A line whose deadline has passed belongs to the guard. */
-  async function resume(line: number): Promise<void> {
-    const signal = signals.get(line);
-    if (deadlines?.isDue(line) === true && signal !== undefined) return;
-    if (signal !== undefined) await drive(line, signal);
-    waiting.delete(line);
+  async #resume(line: number): Promise<void> {
+    const signal = this.#signals.get(line);
+    if (this.#components.deadlines?.isDue(line) === true && signal !== undefined) return;
+    if (signal !== undefined) await this.#drive(line, signal);
+    this.#waiting.delete(line);
   }
 
-  function onLost(reason: string): void {
-    if (program?.isReady === false) problem = reason;
-    program = undefined;
-    if (problem === undefined)
-      logger.error({ reason }, "PWM by DMA has failed: its pins are off until it restarts");
-    else logger.warn({ reason }, "Software PWM cannot use DMA, so a thread times it, at up to 100 Hz");
-    for (const [line, safe] of pulsing) {
-      waiting.add(line);
+  #onLost(reason: string): void {
+    if (this.#program?.isReady === false) this.#problem = reason;
+    this.#program = undefined;
+    if (this.#problem === undefined)
+      this.#components.logger.error({ reason }, "PWM by DMA has failed: its pins are off until it restarts");
+    else
+      this.#components.logger.warn(
+        { reason },
+        "Software PWM cannot use DMA, so a thread times it, at up to 100 Hz",
+      );
+    for (const [line, safe] of this.#pulsing) {
+      this.#waiting.add(line);
       try {
-        gpio.force(line, pulledTo(safe));
+        this.#components.gpio.force(line, pulledTo(safe));
       } catch (error) {
-        logger.error({ error, line }, "Failed to disconnect a pin from DMA");
+        this.#components.logger.error({ error, line }, "Failed to disconnect a pin from DMA");
       }
     }
-    pulsing.clear();
+    this.#pulsing.clear();
   }
 
-  function dmaLines(): number[] {
-    return [...signals]
+  #dmaLines(): number[] {
+    return [...this.#signals]
       .filter(([line, signal]) => dmaSignalOf(line, signal) !== undefined)
       .map(([line]) => line);
   }
-
-  return {
-    async change(line, signal) {
-      await queue.run(async () => {
-        signals.set(line, signal);
-        if (needsDma(signal)) await unlessLate(clock, START_WAIT_MS, start(), async () => {});
-        await drive(line, signal);
-      });
-    },
-
-    async halt(line) {
-      await queue.run(async () => {
-        const off = lent.get(line);
-        signals.delete(line);
-        await (off === undefined ? thread.halt(line) : hold(line, off));
-      });
-    },
-
-    guardCalls(line, safe) {
-      const calls = gpio.guardCalls(line, safe);
-      if (!DMA_LINES.includes(line)) return calls;
-      if (safe.direction === "output") safeLevels.set(line, safe.level);
-      else safeLevels.delete(line);
-      const disconnect = safe.direction === "output" ? gpio.guardCalls(line, pulledTo(safe.level)) : calls;
-      return `${disconnect};file,${markerOf(directory, line)};${calls}`;
-    },
-  };
 }
 
 function needsDma({ onMs, periodMs }: LineSignal): boolean {

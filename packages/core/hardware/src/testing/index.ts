@@ -6,7 +6,7 @@ export { gpiodDriver } from "../gpio/gpiod/gpiod-driver.ts";
 export { threadSwitcher } from "../gpio/gpiod/thread-switcher.ts";
 export { linuxI2c } from "../i2c/linux-i2c.ts";
 export { DaemonSocket } from "../pigpio/daemon-socket.ts";
-export { checkNotPulsing, dmaSwitcher } from "../pigpio/dma-switcher.ts";
+export { checkNotPulsing, DmaSwitcher } from "../pigpio/dma-switcher.ts";
 export { PigpioConnection } from "../pigpio/pigpio-connection.ts";
 export { pigpioGpio } from "../pigpio/pigpio-gpio.ts";
 export { pigpioPwm } from "../pigpio/pigpio-pwm.ts";

@@ -4,7 +4,7 @@ import type { PinTarget, SafeAction } from "../../guard/output-guard.ts";
 import { safeActionOf } from "../../guard/safe-actions.ts";
 import { freeLines, type Header, headerBuses, powerUpPulls } from "../../header/header.ts";
 import { linuxI2c } from "../../i2c/linux-i2c.ts";
-import { checkNotPulsing, dmaSwitcher } from "../../pigpio/dma-switcher.ts";
+import { checkNotPulsing, DmaSwitcher } from "../../pigpio/dma-switcher.ts";
 import type { PinAdapters } from "../../pin-hardware.ts";
 import { combinedPwm } from "../../pwm/combined-pwm.ts";
 import { softwarePwm } from "../../pwm/software-pwm.ts";
@@ -35,7 +35,7 @@ export function gpiodHardware(
   );
   const thread = threadSwitcher({ ...components, gpio });
   const dma =
-    dmaDirectory === undefined ? undefined : dmaSwitcher({ ...components, gpio, thread }, dmaDirectory);
+    dmaDirectory === undefined ? undefined : new DmaSwitcher({ ...components, gpio, thread }, dmaDirectory);
   const { i2cBuses, spiDevices } = headerBuses(board, header);
   const hardwarePwm = sysfsPwm(components, { pins: header.pwm });
 

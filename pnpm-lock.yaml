@@ -16,7 +16,7 @@ patchedDependencies:
   '@libp2p/peer-store@12.0.39': 599506375020828c2394b68a07789e0e5130dabde482e96a23077d4e18619997
   retimeable-signal@1.0.1: 1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d
   xsalsa20@1.2.0: 14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c
-  y-leveldb@0.2.0: 0bffa92fc6ec31e66066431e441223e57916a7b8ccb4912337e60d2b567a33e7
+  y-leveldb@0.2.0: 850174a37c1ea1444329f0f1673c8f0640afd2ce05db7e32cc81f5e8ce2a328f
 
 importers:
 
@@ -460,7 +460,7 @@ importers:
         version: 3.0.0
       y-leveldb:
         specifier: 0.2.0
-        version: 0.2.0(patch_hash=0bffa92fc6ec31e66066431e441223e57916a7b8ccb4912337e60d2b567a33e7)(abstract-level@3.1.1)(yjs@13.6.33)
+        version: 0.2.0(patch_hash=850174a37c1ea1444329f0f1673c8f0640afd2ce05db7e32cc81f5e8ce2a328f)(abstract-level@3.1.1)(yjs@13.6.33)
       yjs:
         specifier: 13.6.33
         version: 13.6.33
@@ -10039,7 +10039,7 @@ snapshots:
 
   xsalsa20@1.2.0(patch_hash=14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c): {}
 
-  y-leveldb@0.2.0(patch_hash=0bffa92fc6ec31e66066431e441223e57916a7b8ccb4912337e60d2b567a33e7)(abstract-level@3.1.1)(yjs@13.6.33):
+  y-leveldb@0.2.0(patch_hash=850174a37c1ea1444329f0f1673c8f0640afd2ce05db7e32cc81f5e8ce2a328f)(abstract-level@3.1.1)(yjs@13.6.33):
     dependencies:
       level: 10.0.0
       level-read-stream: 2.0.0(abstract-level@3.1.1)

@@ -58,7 +58,7 @@ patchedDependencies:
   # The cipher of @libp2p/pnet. Keeps each stream's state out of the WebAssembly memory, which then never grows. As published, about
   # 5,000 connections or a few large writes exhaust that memory, and all connections fail from then on.
   xsalsa20@1.2.0: patches/xsalsa20@1.2.0.patch
-  # Passes errors on, stores several updates of a document at once, and exports its types. As published, it prints an error and
+  # Passes errors on, writes without searching or building a document, and exports its types. As published, it prints an error and
   # returns null, so a locked database looks empty, and a failed write looks successful.
   y-leveldb@0.2.0: patches/y-leveldb@0.2.0.patch
   # Lets `KubeConfig` be imported by itself. As published, it loads the generated API, an HTTP client and an OpenID client,

@@ -1,21 +1,24 @@
-import { ClassicLevel, type KeyIteratorOptions } from "classic-level";
+import { isDeepStrictEqual } from "node:util";
+import { ClassicLevel } from "classic-level";
 import { keyEncoding } from "y-leveldb";
 
 /** LevelDB keeps this much of the latest writes in memory, and replays them at a start. Its default is 4 MB. */
 const WRITE_BUFFER_BYTES = 1024 * 1024;
 
-type Operation =
-  | { readonly type: "put"; readonly key: unknown; readonly value: unknown }
-  | { readonly type: "del"; readonly key: unknown };
+/** A key without a value is absent. */
+interface Entry {
+  readonly key: unknown;
+  readonly value: Buffer | undefined;
+}
 
 /**
- * The database under y-leveldb, which would write each key by itself and without a sync. Here `put`, `del` and `clear` only
+ * The database under y-leveldb, which would write each key by itself and without a sync. Here `put` and `del` only
  * collect changes, which reads do not see, and `transact` writes them as one synced batch.
  */
-export class BatchedLevel extends ClassicLevel<unknown, unknown> {
-  #collected: Operation[] = [];
-  /** Restores the keys of a transaction that has failed. */
-  #undo: Operation[] = [];
+export class BatchedLevel extends ClassicLevel<unknown, Buffer> {
+  #collected: Entry[] = [];
+  /** What the keys of a failed transaction held before it. */
+  #undo: Entry[] = [];
 
   constructor(path: string) {
     super(path, {
@@ -23,47 +26,60 @@ export class BatchedLevel extends ClassicLevel<unknown, unknown> {
       valueEncoding: "buffer",
       writeBufferSize: WRITE_BUFFER_BYTES,
     });
-    // Without this flag, which Level no longer sets, y-leveldb would delete a document in a batch of its own.
-    Object.assign(this.supports, { clear: true });
   }
 
   override async put(key: unknown, value: unknown): Promise<void> {
-    this.#collected.push({ type: "put", key, value });
+    this.#collected.push({ key, value: value as Buffer });
   }
 
   override async del(key: unknown): Promise<void> {
-    this.#collected.push({ type: "del", key });
+    this.#collected.push({ key, value: undefined });
   }
 
-  override async clear(range: KeyIteratorOptions<unknown> = {}): Promise<void> {
-    for (const key of await this.keys(range).all()) await this.del(key);
-  }
-
-  /** @param confirm runs once the batch is durable. If it fails, so does the transaction */
+  /**
+   * @param collect should end with a small value, because a rollback always rewrites the last key
+   * @param confirm runs once the batch is durable. If it fails, so does the transaction
+   */
   async transact(collect: () => Promise<void>, confirm: () => Promise<void>): Promise<void> {
     await this.rollBack();
     this.#collected = [];
     await collect();
-    const operations = this.#collected.splice(0);
-    const before = await this.getMany(operations.map(({ key }) => key));
-    this.#undo = operations.map(({ key }, index) => {
-      const value = before[index];
-      return value === undefined ? { type: "del", key } : { type: "put", key, value };
-    });
-    await this.batch(operations, { sync: true });
+    const entries = this.#collected.splice(0);
+    const before = await this.#storedValues(entries);
+    this.#undo = entries.map(({ key }, index) => ({ key, value: before[index] }));
+    await this.#write(entries);
     await confirm();
     this.#undo = [];
   }
 
   /**
    * Undoes a failed transaction, if there is one. After a failed write, LevelDB must be reopened, and may then replay that very
-   * write from its log.
+   * write from its log. It usually does not on a full disk, which has no room for needless copies, so only changed keys are
+   * restored. The last key is always written, so that success shows that the disk takes writes.
    */
   async rollBack(): Promise<void> {
     if (this.#undo.length === 0) return;
     await this.close();
     await this.open();
-    await this.batch(this.#undo, { sync: true });
+    const stored = await this.#storedValues(this.#undo);
+    const last = this.#undo.at(-1);
+    await this.#write(
+      this.#undo.filter((entry, index) => entry === last || !isDeepStrictEqual(entry.value, stored[index])),
+    );
     this.#undo = [];
+  }
+
+  #storedValues(entries: readonly Entry[]): Promise<(Buffer | undefined)[]> {
+    const keys = entries.map(({ key }) => key);
+    return this.getMany(keys, { fillCache: false });
+  }
+
+  #write(entries: readonly Entry[]): Promise<void> {
+    return this.batch(
+      entries.map(({ key, value }) =>
+        value === undefined ? { type: "del", key } : { type: "put", key, value },
+      ),
+      { sync: true },
+    );
   }
 }

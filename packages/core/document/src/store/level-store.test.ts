@@ -87,6 +87,15 @@ describe("LevelStore", () => {
     await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
   });
 
+  test("detects an entry whose clock has changed", async () => {
+    const directory = await filledDirectory();
+    await withDatabase(directory, async (database) => {
+      await database.del(updateKey("a", 2));
+      await database.put(updateKey("a", 6), Buffer.from(entry));
+    });
+    await expect(openAndRead(directory)).rejects.toMatchObject({ code: "DATA_LOSS" });
+  });
+
   test.each([
     ["the last entry of a log", updateKey("a", 2)],
     ["the only entry of a log", updateKey("b", 0)],

@@ -4,7 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { errorCode } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
-import { getLevelUpdates, getLevelUpdatesKeys, LeveldbPersistence } from "y-leveldb";
+import { getLevelUpdatesEntries, LeveldbPersistence } from "y-leveldb";
 import { BatchedLevel } from "./batched-level.ts";
 import { checkDirectory, DATABASE, writeMarker } from "./level-directory.ts";
 import { damagedError, toMeshError } from "./level-errors.ts";
@@ -17,8 +17,23 @@ const DIGEST = "digest";
 /** How much is read in one trip to the thread pool. LevelDB's default is 16 KiB. */
 const READ_BYTES = 512 * 1024;
 
-/** By log. */
-type Checksums = Map<string, number>;
+/** Kept in memory, because a search for a log's keys would step over every deleted key near them. */
+interface LogSummary {
+  readonly checksum: number;
+  /** y-leveldb numbers a log's entries from here up to, but not including, `nextClock`. */
+  readonly firstClock: number;
+  readonly nextClock: number;
+}
+
+interface Summary {
+  readonly logs: Map<string, LogSummary>;
+  /** The sum of the logs' checksums, so that their order does not matter. */
+  digest: number;
+}
+
+interface NumberedLog extends StoredLog {
+  readonly firstClock: number;
+}
 
 /** The net effect of a write on one log. A log that is cleared and gets no entries is dropped. */
 interface NetChange {
@@ -31,7 +46,7 @@ interface Opened {
   readonly persistence: LeveldbPersistence;
   hasMarker: boolean;
   /** Undefined until the logs have been read. */
-  checksums?: Checksums;
+  summary?: Summary;
 }
 
 export interface LevelStoreOptions extends Pick<Store, "localRefusal"> {
@@ -75,8 +90,9 @@ class LevelStore implements Store {
   }
 
   async *read(): AsyncIterable<StoredLog> {
-    for (const stored of await this.#use((opened) => this.#readChecked(opened))) {
-      yield stored;
+    const { logs } = await this.#use((opened) => this.#readChecked(opened));
+    for (const { log, entries } of logs) {
+      yield { log, entries };
       // Loading a thousand documents in one turn would block the main thread.
       await setImmediate();
     }
@@ -84,20 +100,28 @@ class LevelStore implements Store {
 
   write(changes: readonly LogChange[]): Promise<void> {
     return this.#use(async (opened) => {
-      const checksums = new Map(opened.checksums ?? checksumsOf(await this.#readChecked(opened)));
+      const summary = opened.summary ?? (await this.#readChecked(opened)).summary;
+      const changed = new Map<string, LogSummary | undefined>();
+      let { digest } = summary;
       const collect = async () => {
         for (const [log, change] of netChanges(changes)) {
-          // Clearing a new log would cost a trip to the thread pool for nothing.
-          await writeLog(opened, log, { ...change, isCleared: change.isCleared && checksums.has(log) });
-          noteChange(checksums, log, change);
+          const before = summary.logs.get(log);
+          const after = summaryAfter(log, change, before);
+          await writeLog(opened.persistence, log, change, before);
+          changed.set(log, after);
+          digest = (digest - (before?.checksum ?? 0) + (after?.checksum ?? 0)) >>> 0;
         }
-        await opened.persistence.setMeta(STORAGE_LOG, DIGEST, digestOf(checksums));
+        await opened.persistence.setMeta(STORAGE_LOG, DIGEST, digest);
       };
       await opened.level.transact(collect, async () => {
         if (!opened.hasMarker) await writeMarker(this.#directory);
       });
       opened.hasMarker = true;
-      opened.checksums = checksums;
+      summary.digest = digest;
+      for (const [log, after] of changed) {
+        if (after === undefined) summary.logs.delete(log);
+        else summary.logs.set(log, after);
+      }
     });
   }
 
@@ -133,16 +157,16 @@ class LevelStore implements Store {
   }
 
   /** Checks all logs before returning any, so that Yjs never decodes damaged bytes. */
-  async #readChecked(opened: Opened): Promise<readonly StoredLog[]> {
+  async #readChecked(opened: Opened): Promise<{ logs: readonly StoredLog[]; summary: Summary }> {
     await opened.level.rollBack();
     const { logs, digest } = await readLogs(opened).catch((error: unknown) => {
       // Errors of the disk have a code, and those of y-leveldb's decoders have none.
       throw errorCode(error) === undefined ? damagedError(this.#directory, error) : error;
     });
-    const checksums = checksumsOf(logs);
-    if (digest !== digestOf(checksums) && !(await isNew(opened))) throw damagedError(this.#directory);
-    opened.checksums = checksums;
-    return logs;
+    const summary = summaryOf(logs);
+    if (digest !== summary.digest && !(await isNew(opened))) throw damagedError(this.#directory);
+    opened.summary = summary;
+    return { logs, summary };
   }
 }
 
@@ -158,26 +182,37 @@ async function isNew({ level, hasMarker }: Opened): Promise<boolean> {
   return !hasMarker && (await level.values({ limit: 1 }).all()).length === 0;
 }
 
-async function readLogs({ level, persistence }: Opened): Promise<{ logs: StoredLog[]; digest: unknown }> {
-  const logs: StoredLog[] = [];
+async function readLogs({ level, persistence }: Opened): Promise<{ logs: NumberedLog[]; digest: unknown }> {
+  const logs: NumberedLog[] = [];
   // Not `getYDoc`, which compacts a long log, and so writes.
   for (const log of await persistence.getAllDocNames()) {
-    const entries = await getLevelUpdates(level, log, { fillCache: false, highWaterMarkBytes: READ_BYTES });
-    logs.push({ log, entries });
+    const found = await getLevelUpdatesEntries(level, log, {
+      fillCache: false,
+      highWaterMarkBytes: READ_BYTES,
+    });
+    const firstClock = Number(found[0]?.key[3]);
+    if (found.some(({ key }, index) => key[3] !== firstClock + index))
+      throw new Error(`The log ${log} has a gap`);
+    logs.push({ log, firstClock, entries: found.map(({ value }) => value) });
   }
   const state: unknown = await persistence.getMeta(STORAGE_LOG, STATE);
-  if (state instanceof Uint8Array) logs.push({ log: STORAGE_LOG, entries: [state] });
+  if (state instanceof Uint8Array) logs.push({ log: STORAGE_LOG, firstClock: 0, entries: [state] });
   return { logs, digest: await persistence.getMeta(STORAGE_LOG, DIGEST) };
 }
 
-/** Call it once for each log of a transaction, because y-leveldb does not see what the transaction has collected. */
-async function writeLog({ level, persistence }: Opened, log: string, change: NetChange): Promise<void> {
-  const [first] = change.entries;
-  if (first === undefined) return persistence.clearDocument(log);
-  if (log === STORAGE_LOG) return persistence.setMeta(log, STATE, first);
-  // `clearDocument` would also delete the key that lists the document, which y-leveldb writes only for a new one.
-  if (change.isCleared) for (const key of await getLevelUpdatesKeys(level, log)) await level.del(key);
-  await persistence.storeUpdates(log, change.entries);
+async function writeLog(
+  persistence: LeveldbPersistence,
+  log: string,
+  { isCleared, entries }: NetChange,
+  before: LogSummary | undefined,
+): Promise<void> {
+  const [first] = entries;
+  if (log === STORAGE_LOG)
+    return first === undefined ? persistence.delMeta(log, STATE) : persistence.setMeta(log, STATE, first);
+  if (isCleared && before !== undefined)
+    await persistence.delUpdates(log, before.firstClock, before.nextClock);
+  if (first === undefined) return persistence.delStateVector(log);
+  await persistence.storeUpdates(log, entries, before?.nextClock ?? 0);
 }
 
 function netChanges(changes: readonly LogChange[]): ReadonlyMap<string, NetChange> {
@@ -191,21 +226,32 @@ function netChanges(changes: readonly LogChange[]): ReadonlyMap<string, NetChang
   return net;
 }
 
-function checksumsOf(logs: readonly StoredLog[]): Checksums {
-  return new Map(logs.map(({ log, entries }) => [log, extendChecksum(crc32(log), entries)]));
+function summaryOf(stored: readonly NumberedLog[]): Summary {
+  const summary: Summary = { logs: new Map(), digest: 0 };
+  for (const { log, firstClock, entries } of stored) {
+    const checksum = extendChecksum(crc32(log), entries);
+    summary.logs.set(log, { checksum, firstClock, nextClock: firstClock + entries.length });
+    summary.digest = (summary.digest + checksum) >>> 0;
+  }
+  return summary;
 }
 
-function noteChange(checksums: Checksums, log: string, { isCleared, entries }: NetChange): void {
-  const before = (isCleared ? undefined : checksums.get(log)) ?? crc32(log);
-  if (entries.length === 0) checksums.delete(log);
-  else checksums.set(log, extendChecksum(before, entries));
+/** @returns undefined for a log that is dropped */
+function summaryAfter(
+  log: string,
+  { isCleared, entries }: NetChange,
+  before: LogSummary | undefined,
+): LogSummary | undefined {
+  if (entries.length === 0) return undefined;
+  const clock = before?.nextClock ?? 0;
+  const kept = isCleared ? undefined : before;
+  return {
+    checksum: extendChecksum(kept?.checksum ?? crc32(log), entries),
+    firstClock: kept?.firstClock ?? clock,
+    nextClock: clock + entries.length,
+  };
 }
 
 function extendChecksum(checksum: number, entries: readonly Uint8Array[]): number {
   return entries.reduce((sum, entry) => crc32(entry, sum), checksum);
-}
-
-/** A sum, so that the order of the logs does not matter. */
-function digestOf(checksums: Checksums): number {
-  return [...checksums.values()].reduce((sum, checksum) => (sum + checksum) >>> 0, 0);
 }

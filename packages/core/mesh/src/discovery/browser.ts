@@ -34,7 +34,9 @@ export class Browser {
     const mdns = multicastDns(multicastOptions(link));
     // A failure to join the group is only a warning, as is a malformed packet.
     const failures: Error[] = [];
-    const noteFailure = (error: Error) => void ("syscall" in error && failures.push(error));
+    const noteFailure = (error: Error) => {
+      if ("syscall" in error) failures.push(error);
+    };
     mdns.on("warning", noteFailure);
     // A failure to bind is emitted twice. Later ones show when a query is sent.
     mdns.on("error", () => {});

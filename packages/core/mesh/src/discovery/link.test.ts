@@ -54,7 +54,10 @@ describe("a link's socket", () => {
   it("drops packets that are shorter than a header or longer than 9,000 bytes", async () => {
     const socket = createLink(new VirtualClock(), ethernetAt("127.0.0.1"), () => false).createSocket();
     const other = createSocket("udp4");
-    onTestFinished(() => void [socket.close(), other.close()]);
+    onTestFinished(() => {
+      socket.close();
+      other.close();
+    });
     await once(socket.bind(0, "127.0.0.1"), "listening");
     const first = once(socket, "message");
     for (const bytes of [11, 9_001, 9_000])

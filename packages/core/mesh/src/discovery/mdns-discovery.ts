@@ -1,5 +1,5 @@
 import type { PeerDiscovery, PeerInfo, Startable } from "@libp2p/interface";
-import type { MulticastDNSComponents } from "@libp2p/mdns";
+import type { mdns as libp2pMdns, MulticastDNSComponents } from "@libp2p/mdns";
 import { multiaddr } from "@multiformats/multiaddr";
 import {
   backoffMs,
@@ -93,7 +93,11 @@ export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }
         await stopInstances();
         if (!isRunning) return;
         restartTimer.ensure(backoffMs(++unansweredStarts, RESTART_BACKOFF));
-        instances = mdns.links().map((link) => createInstance(library.mdns, link));
+        instances = mdns.links().map((link) => {
+          const instance = createInstance(library.mdns, link, { ownAddresses, self, tag });
+          instance.addEventListener("peer", ({ detail }) => onPeer(detail, link));
+          return instance;
+        });
         await Promise.all(instances.map(async (instance) => instance.start()));
       })
       .catch(onError);
@@ -103,27 +107,6 @@ export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }
     const running = instances;
     instances = [];
     await Promise.all(running.map(async (instance) => instance.stop()));
-  }
-
-  function createInstance(factory: typeof import("@libp2p/mdns").mdns, link: Link): Startable {
-    const addresses = dialableOn(link.local, ownAddresses)
-      .slice(0, MAX_ADDRESSES)
-      .map((address) => multiaddr(`${withoutPeerId(address)}/p2p/${self}`));
-    const { ip, ...socketOptions } = multicastOptions(link);
-    const instance = factory({
-      serviceTag: serviceName(`pic-${tag}`),
-      peerName: self,
-      interval: QUERY_INTERVAL_MS,
-      ip,
-      socketOptions,
-      // A global address is fine, since only those of this link are announced.
-      addressFilter: () => true,
-    })({
-      logger: silentLibp2pLogger,
-      addressManager: { getAddresses: () => addresses } as MulticastDNSComponents["addressManager"],
-    }) as PeerDiscovery & Startable;
-    instance.addEventListener("peer", ({ detail }) => onPeer(detail, link));
-    return instance;
   }
 
   function onPeer({ id, multiaddrs }: PeerInfo, { local }: Link): void {
@@ -153,4 +136,27 @@ export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }
         : `No other peers found by mDNS within ${PATIENCE_MS / 1_000} s on ${interfaces}; if multicast is blocked (some Wi-Fi, VLANs, containers), specify a peer with --join`,
     );
   }
+}
+
+function createInstance(
+  factory: typeof libp2pMdns,
+  link: Link,
+  { ownAddresses, self, tag }: Options & { readonly ownAddresses: readonly string[] },
+): PeerDiscovery & Startable {
+  const addresses = dialableOn(link.local, ownAddresses)
+    .slice(0, MAX_ADDRESSES)
+    .map((address) => multiaddr(`${withoutPeerId(address)}/p2p/${self}`));
+  const { ip, ...socketOptions } = multicastOptions(link);
+  return factory({
+    serviceTag: serviceName(`pic-${tag}`),
+    peerName: self,
+    interval: QUERY_INTERVAL_MS,
+    ip,
+    socketOptions,
+    // A global address is fine, since only those of this link are announced.
+    addressFilter: () => true,
+  })({
+    logger: silentLibp2pLogger,
+    addressManager: { getAddresses: () => addresses } as MulticastDNSComponents["addressManager"],
+  }) as PeerDiscovery & Startable;
 }

@@ -21,7 +21,7 @@ export function parseTexts(strings: readonly string[]): Texts {
     const end = text.indexOf("=");
     return end < 0 ? [] : [[text.slice(0, end), text.slice(end + 1)] as const];
   });
-  return Object.fromEntries(pairs.reverse());
+  return Object.fromEntries(pairs.toReversed());
 }
 
 /** Joins as many of the first items with spaces as fit into one value. @param items in ASCII */

@@ -103,7 +103,8 @@ export function parseRequest(der: Uint8Array): ParsedRequest {
 async function extensionsOf(template: CertificateTemplate, issuer: Issuer): Promise<x509.Extension[]> {
   const { authority, usage, names } = template;
   const { cRLSign, digitalSignature, keyCertSign } = x509.KeyUsageFlags;
-  const flags = (authority ? keyCertSign | cRLSign : digitalSignature) as x509.KeyUsageFlags;
+  // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- the library takes a union of these bit flags
+  const flags: x509.KeyUsageFlags = authority ? keyCertSign | cRLSign : digitalSignature;
   return [
     new x509.BasicConstraintsExtension(authority !== undefined, authority?.pathLength, true),
     new x509.KeyUsagesExtension(flags, true),

@@ -44,7 +44,7 @@ async function startBoth(): Promise<void> {
   cleanup.add(() => lan.remove());
   member = await startOn(cleanup, lan.addHost("member"), "member", { flags: ["--mesh-port", "4101"] });
   await member.claim("stock");
-  const service = await waitFor("the member has a mesh secret", serviceOfMember);
+  const service = await waitFor("the member has stored its mesh", serviceOfMember);
   const host = lan.addHost("stock");
   // It sends wherever the routing table says.
   host.addDefaultRoute();

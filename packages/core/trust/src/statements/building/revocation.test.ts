@@ -111,7 +111,7 @@ describe("a retirement", () => {
   });
 
   it("ends the membership, but not the API tokens that were made on the node", async () => {
-    await mesh.trust.publish(await statementsFor("retired"));
+    await mesh.trust.publish(statementsFor("retired"));
     expect(mesh.trust.view.members.has(second.node)).toBe(false);
     expect(mesh.trust.view.apiTokens.has(ID)).toBe(true);
   });
@@ -120,7 +120,7 @@ describe("a retirement", () => {
     ["retired", "stolen"],
     ["stolen", "retired"],
   ] as const)("loses to a concurrent theft, in the order %s, %s", async (one, other) => {
-    for (const statements of [await statementsFor(one), await statementsFor(other)])
+    for (const statements of [statementsFor(one), statementsFor(other)])
       await mesh.trust.merge(statements);
     expect(mesh.trust.view.apiTokens.has(ID)).toBe(false);
   });
@@ -136,7 +136,7 @@ describe("a retirement", () => {
         authority,
       ]);
       await clock.advance(1_000);
-      const arrivals = [await statementsFor("retired")].toSpliced(index, 0, [theft]);
+      const arrivals = [statementsFor("retired")].toSpliced(index, 0, [theft]);
       for (const statements of arrivals) await trust.merge(statements);
       expect(trust.view.apiTokens.has(ID)).toBe(false);
     },
@@ -144,11 +144,11 @@ describe("a retirement", () => {
 
   it("does not revive the tokens that an earlier theft of the node has ended", async () => {
     const { authority, trust } = mesh;
-    await trust.publish(await statementsFor("stolen"));
+    await trust.publish(statementsFor("stolen"));
     const admittedBy = { kind: "authority", user: authority.user.user.id } as const;
     const boxKey = toBase64Url(second.key.box.publicKey);
     await trust.publish([trust.sign({ kind: "member", node: second.node, boxKey, admittedBy }, [authority])]);
-    await trust.publish(await statementsFor("retired"));
+    await trust.publish(statementsFor("retired"));
     expect(trust.view.members.has(second.node)).toBe(false);
     expect(trust.view.apiTokens.has(ID)).toBe(false);
   });

@@ -21,7 +21,7 @@ import { promisify } from "node:util";
 import type { PwmDriver, PwmSetting } from "@pi-controller/hardware";
 import { describePwmDriverContract, uptimeMs } from "@pi-controller/hardware/testing";
 import { type Logger, silentLogger } from "@pi-controller/runtime";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { copyAddons } from "../../scripts/bundle-addons.ts";
 import { repositoryRoot } from "../../scripts/processes.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -73,6 +73,13 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("PWM by pigpio's addon", () =
     for (let line = 2; line <= 27; line++) symlinkSync("/dev/null", join(directory, String(line)));
     writeFileSync(join(directory, "board"), Buffer.alloc(12_288));
     board = new DmaBoard(directory);
+    // Unlike afterEach, this also runs if the drivers fail to stop.
+    onTestFinished(() => {
+      for (const { pid, exitCode, signalCode } of children)
+        if (pid !== undefined && (exitCode ?? signalCode) === null) process.kill(-pid, "SIGKILL");
+      board[Symbol.dispose]();
+      rmSync(directory, { recursive: true, force: true });
+    });
     run(dmaEngineProgram, [], { PIGPIO_BOARD: "board" });
     const listen = ["--accept", "--inetd", "--setenv=PIGPIO_BOARD=board", `--listen=${directory}/socket`];
     run("systemd-socket-activate", [...listen, "flock", ...program()]);
@@ -87,10 +94,6 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("PWM by pigpio's addon", () =
   afterEach(async () => {
     await pwm.stop();
     await switcher.halt(7);
-    for (const { pid, exitCode, signalCode } of children)
-      if (pid !== undefined && (exitCode ?? signalCode) === null) process.kill(-pid, "SIGKILL");
-    board[Symbol.dispose]();
-    rmSync(directory, { recursive: true, force: true });
   });
 
   const programId = () => Number(readFileSync(join(directory, "pigpio.pid"), "utf8"));

@@ -15,7 +15,6 @@ import { crossTemplate, laterRootTemplate } from "./profiles.ts";
 import { formatFingerprint, readCertificate } from "./read-certificate.ts";
 import { isOverlapping } from "./root-chains.ts";
 import { constrainedNames, isConstrained } from "./root-constraints.ts";
-import { buildCertificate } from "./x509-builder.ts";
 
 type Components = Pick<AuthorityComponents, "nodeName" | "trust">;
 type ReadingComponents = Pick<Components, "nodeName"> & {
@@ -42,6 +41,7 @@ export async function startRootReplacement({ trust }: Components, authority: Aut
   const number = Number(/ (\d+)$/.exec(old.commonName)?.[1] ?? 1) + 1;
   const template = laterRootTemplate({ meshName: view.meshName, generation: number, key: publicKey }, nowMs);
   const issuer = { commonName: template.commonName, privateKey, publicKey };
+  const { buildCertificate } = await import("./x509-builder.ts");
   const certificate = await buildCertificate(template, issuer);
   const crossCertificate = await buildCertificate(crossTemplate(old, nowMs), issuer);
   const endorsement = sign("sha256", Buffer.from(rootEndorsementText(certificate)), old.privateKey);

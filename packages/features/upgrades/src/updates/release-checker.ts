@@ -106,6 +106,7 @@ export class ReleaseChecker {
       atMs: clock.monotonic() + backoffMs(count, { initialMs: HOUR_MS, maximumMs: DAY_MS }),
       count,
     };
+    this.#stopping.signal.throwIfAborted();
     await this.check();
   }
 

@@ -267,7 +267,7 @@ export class Updates implements Service {
       const { enabled } = this.#components.setting;
       const followed = enabled && JSON.stringify([enabled.version, enabled.source]);
       if (followed === this.#followed) return this.#checker;
-      void this.#checker?.stop();
+      await this.#checker?.stop();
       const source = enabled && (await this.#sourceOf(enabled.source));
       this.#followed = followed;
       this.#checker = enabled && source && new ReleaseChecker(this.#components, enabled, source);

@@ -276,12 +276,18 @@ describe("the peer protocols of a member", () => {
     await waitFor("nobody is connected", async () => (await member.mesh()).connections.length === 0);
   });
 
-  it("are limited to requests, gossip and identify", async () => {
+  it("are limited to requests, gossip, identify and the relay", async () => {
     const { protocols } = await startStranger(cleanup);
     const kinds = new Set(
       protocols.map((protocol) => protocol.replace(/\/\d+(\.\d+)*$/, "").replace("/pi-controller/mesh", "")),
     );
-    expect([...kinds].sort()).toEqual(["/id", "/meshsub", "/request"]);
+    expect([...kinds].sort()).toEqual([
+      "/id",
+      "/libp2p/circuit/relay/0.2.0/hop",
+      "/libp2p/circuit/relay/0.2.0/stop",
+      "/meshsub",
+      "/request",
+    ]);
     // Without the network key, even the Noise handshake fails, whatever is requested.
     const bare = await startBareNode(cleanup);
     const [protocol = ""] = protocols;

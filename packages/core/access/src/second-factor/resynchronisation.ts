@@ -1,8 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { RecentMap } from "@pi-controller/runtime";
-import { matchingStep, stepAt, totpCode } from "@pi-controller/trust/totp";
+import { matchingStep, STEP_MS, stepAt, totpCode } from "@pi-controller/trust/totp";
 
-const STEP_MS = 30_000;
 /** A week. A search computes one HMAC for each step. */
 const MAX_STEPS_AHEAD = (7 * 86_400_000) / STEP_MS;
 /** The second code may be up to two minutes newer than the first. */

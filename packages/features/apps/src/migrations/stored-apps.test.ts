@@ -122,6 +122,7 @@ describe("an installation", () => {
     return {
       read: async (path: string) => texts.get(path),
       exists: async (path: string) => path === revisionFolder("wiki", digest),
+      remove: async () => {},
       run: async (program: string) => ({
         exitCode: program === "systemd-run" ? composeExitCode : 0,
         stdout: program === "stat" ? "0 644" : JSON.stringify(config),

@@ -79,6 +79,10 @@ describe.skipIf([capabilities.machines, capabilities.pigpiod].some(skipWithout))
       );
     });
 
+    it("lets only root take the lock, which could keep DMA from being stopped", async () => {
+      expect((await machine.run(["stat", "--format=%U %a", `${DIRECTORY}/lock`])).trim()).toBe("root 600");
+    });
+
     it("keeps one process for as long as a connection renews its lease, and none afterwards", async () => {
       const socket = await startServo();
       const id = programId();

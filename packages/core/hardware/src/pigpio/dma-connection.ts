@@ -54,7 +54,11 @@ export class DmaConnection {
   #answer(withinMs: number): Promise<void> {
     const answer = Promise.withResolvers<void>();
     this.#pending.push(answer);
-    const timer = this.#components.clock.setTimer(() => this.#lose("The process does not answer"), withinMs);
+    const giveUp = (): void => {
+      if (this.#pending.includes(answer)) this.#lose("The process does not answer");
+    };
+    // After a stall of this process, timers run before the socket is read.
+    const timer = this.#components.clock.setTimer(() => setImmediate(giveUp), withinMs);
     return answer.promise.finally(() => timer.cancel());
   }
 

@@ -31,7 +31,7 @@ const NAME_PREFIX = "gpio:";
 
 export interface GpiodDriverComponents extends GuardedDriverComponents {
   readonly logger: Logger;
-  /** Throws for a line that must not be configured at the moment. */
+  /** Throws for a line that must not become an output at the moment. */
   readonly checkLine?: ((line: number) => void) | undefined;
 }
 
@@ -108,7 +108,7 @@ class GpiodDriver implements GpioDriver {
     const chip = this.#chip;
     if (chip === undefined) throw notStarted();
     const kernel = this.#native();
-    for (const line of lines.keys()) this.#checkLine?.(line);
+    for (const [line, { direction }] of lines) if (direction === "output") this.#checkLine?.(line);
     for (const line of lines.keys()) this.#inherited.delete(line);
     const fresh = [...lines].filter(([line]) => !this.#requests.has(line));
     for (const [line] of fresh) this.#checkFree(kernel, chip, line);

@@ -7,7 +7,7 @@ import type { RootAccess, SourceFile } from "../root-access.ts";
 import { type RootActionSet, runAction } from "../root-action.ts";
 import { type Answer, type Failure, MAX_LINE_BYTES, MAX_UPLOAD_BYTES, SocketReader } from "./protocol.ts";
 
-type Action = RootActionSet["actions"][string];
+type Action = Extract<RootActionSet["actions"][string], { readonly needsRoot: true }>;
 
 export interface HelperServerComponents {
   /** The only actions that callers can run. */

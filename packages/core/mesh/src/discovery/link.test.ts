@@ -93,6 +93,19 @@ describe("a link's socket", () => {
     expect(passed).toHaveLength(102);
   });
 
+  it("limits the queries of all senders together", () => {
+    const { passed, receive } = unbound();
+    for (let count = 0; count < 1_000; count++)
+      receive(query, { ...sender, address: `10.0.0.${count % 250}` });
+    expect(passed).toHaveLength(500);
+  });
+
+  it.each([4, 6, 8, 10])("drops a packet too short for the count at byte %i", (offset) => {
+    const { passed, receive } = unbound();
+    for (const bytes of [21, 22]) receive(packet(0x80, bytes).fill(2, offset + 1, offset + 2));
+    expect(passed.map(({ length }) => length)).toEqual([22]);
+  });
+
   it("passes only responses while its own packets wait to be sent", () => {
     const { passed, receive, socket } = unbound();
     vi.spyOn(socket, "getSendQueueCount").mockReturnValue(64);

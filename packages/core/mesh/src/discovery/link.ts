@@ -13,8 +13,14 @@ const MAX_PACKET_BYTES = 9_000;
 const FLAGS_OFFSET = 2;
 const RESPONSE_FLAG = 0x80;
 const TRUNCATED_FLAG = 0x02;
-/** The libraries answer every query, so one machine could otherwise make all peers flood the network. */
-const QUERY_RATE = { perSecond: 20, burst: 100, maxSenders: 64 } as const;
+/** The header ends with four 16-bit counts: one of questions, and three of records. */
+const COUNT_OFFSETS = [4, 6, 8, 10] as const;
+/** A question for the root name: no entry is shorter. */
+const MIN_ENTRY_BYTES = 5;
+/** ciao answers every query, so one machine could otherwise make all peers flood the network. */
+const SENDER_QUERY_RATE = { perSecond: 20, burst: 100, maxSenders: 64 } as const;
+/** For all senders together, because a source address can be forged. */
+const TOTAL_QUERY_RATE = { perSecond: 100, burst: 500, maxSenders: 1 } as const;
 /** On a slow network, Node would queue answers without limit. */
 const MAX_QUEUED_PACKETS = 64;
 
@@ -58,6 +64,13 @@ export function senderMatcher(
   };
 }
 
+function hasPlausibleSize(packet: Buffer): boolean {
+  if (packet.length < HEADER_BYTES || packet.length > MAX_PACKET_BYTES) return false;
+  // dns-packet allocates arrays of the stated lengths before it reads any entry.
+  const entries = COUNT_OFFSETS.reduce((sum, offset) => sum + packet.readUInt16BE(offset), 0);
+  return HEADER_BYTES + MIN_ENTRY_BYTES * entries <= packet.length;
+}
+
 function filteredSocket(clock: Clock, local: LocalInterface, isSender: (source: string) => boolean): Socket {
   // The port is shared with Avahi, and with the other peers of this machine.
   const socket = createSocket(
@@ -65,17 +78,19 @@ function filteredSocket(clock: Clock, local: LocalInterface, isSender: (source: 
       ? { type: "udp4", reuseAddr: true }
       : { type: "udp6", reuseAddr: true, ipv6Only: true },
   );
-  const queries = new RateLimiter(QUERY_RATE);
+  const senderQueries = new RateLimiter(SENDER_QUERY_RATE);
+  const allQueries = new RateLimiter(TOTAL_QUERY_RATE);
 
   function admits(packet: Buffer, { address, port }: RemoteInfo): boolean {
     // A reply to port 0 would throw where ciao catches nothing.
-    if (packet.length < HEADER_BYTES || packet.length > MAX_PACKET_BYTES || port === 0) return false;
-    if (!isSender(address)) return false;
+    if (port === 0 || !hasPlausibleSize(packet) || !isSender(address)) return false;
     const flags = packet.readUInt8(FLAGS_OFFSET);
     if ((flags & RESPONSE_FLAG) !== 0) return true;
     // Otherwise ciao would collect the sender's further packets without limit. They only list answers that it may leave out.
     packet.writeUInt8(flags & ~TRUNCATED_FLAG, FLAGS_OFFSET);
-    return socket.getSendQueueCount() < MAX_QUEUED_PACKETS && queries.take(address, clock.monotonic()) === 0;
+    if (socket.getSendQueueCount() >= MAX_QUEUED_PACKETS) return false;
+    const nowMs = clock.monotonic();
+    return senderQueries.take(address, nowMs) === 0 && allQueries.take("", nowMs) === 0;
   }
 
   // The libraries add their own listeners, and a listener cannot keep an event from the next one.

@@ -120,8 +120,7 @@ describe("a retirement", () => {
     ["retired", "stolen"],
     ["stolen", "retired"],
   ] as const)("loses to a concurrent theft, in the order %s, %s", async (one, other) => {
-    for (const statements of [statementsFor(one), statementsFor(other)])
-      await mesh.trust.merge(statements);
+    for (const statements of [statementsFor(one), statementsFor(other)]) await mesh.trust.merge(statements);
     expect(mesh.trust.view.apiTokens.has(ID)).toBe(false);
   });
 

@@ -10,7 +10,7 @@ overrides:
 patchedDependencies:
   '@homebridge/ciao@1.4.2': 1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0
   '@kubernetes/client-node@2.0.3': c7fbd193a6eedd099eda7d7604b4a670ef7b2c8d10545b2c27e25d3bacffc1a9
-  '@libp2p/circuit-relay-v2@4.2.22': 6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237
+  '@libp2p/circuit-relay-v2@4.2.22': e69debee6439fcb938b7a969de004618949e4b8545c3de9239c74ebbbc1ba8a0
   '@libp2p/gossipsub@17.2.9': 47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d
   '@libp2p/mdns@12.0.44': a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d
   '@libp2p/peer-store@12.0.39': 599506375020828c2394b68a07789e0e5130dabde482e96a23077d4e18619997
@@ -597,7 +597,7 @@ importers:
         version: 1.4.2(patch_hash=1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0)(supports-color@10.2.2)
       '@libp2p/circuit-relay-v2':
         specifier: 4.2.22
-        version: 4.2.22(patch_hash=6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237)
+        version: 4.2.22(patch_hash=e69debee6439fcb938b7a969de004618949e4b8545c3de9239c74ebbbc1ba8a0)
       '@libp2p/crypto':
         specifier: 5.2.2
         version: 5.2.2
@@ -649,6 +649,9 @@ importers:
       multicast-dns:
         specifier: 7.2.5
         version: 7.2.5
+      p-limit:
+        specifier: 7.3.3
+        version: 7.3.3
       uint8arraylist:
         specifier: 3.0.2
         version: 3.0.2
@@ -5544,6 +5547,10 @@ packages:
     resolution: {integrity: sha512-ZxGdmMjCh9OIG8oGVyp1UbJNBWyY16SE9/tSErWjVjno4+ViTBwAvSOwdK8PrRpKpPEj18NHc6myJMSwfNa43g==}
     engines: {node: '>=22'}
 
+  p-limit@7.3.3:
+    resolution: {integrity: sha512-SKgVvDU5TNIxQ4r30U75BNLC6a+6GOEjngrk/ysM5+Zu3oJuk1SC5ApzIzY/7PjCEjoVPMWJ0zho/4QUiEB7TQ==}
+    engines: {node: '>=20'}
+
   p-queue@9.3.5:
     resolution: {integrity: sha512-Lki/zhXFVmDhesBUn/yHRLW9Bte7mE7xoFHzTR8sIomV7a2z+LxYAPkGvdfidNiu4fKSfjtawixxSHcZci5QcQ==}
     engines: {node: '>=20'}
@@ -6245,6 +6252,10 @@ packages:
     resolution: {integrity: sha512-q/UYvr1gOk4XII+Cu1CW2dINjYqJJFifTzogEaIARznrvX7uOlHsdTEXcnOBMuIsrCGEEKdNxi74kyMLZlKVfw==}
     engines: {node: '>=16.0.0', npm: '>=8.0.0'}
 
+  yocto-queue@1.2.2:
+    resolution: {integrity: sha512-4LCcse/U2MHZ63HAJVE+v71o7yOdIe4cZ70Wpf8D/IyjDKYQLV5GD46B+hSTjJsvV5PztjvHoU580EftxjDZFQ==}
+    engines: {node: '>=12.20'}
+
   zod-to-json-schema@3.25.2:
     resolution: {integrity: sha512-O/PgfnpT1xKSDeQYSCfRI5Gy3hPf91mKVDuYLUHZJMiDFptvP41MSnWofm8dnCm0256ZNfZIM7DSzuSMAFnjHA==}
     peerDependencies:
@@ -6872,7 +6883,7 @@ snapshots:
 
   '@leichtgewicht/ip-codec@2.0.5': {}
 
-  '@libp2p/circuit-relay-v2@4.2.22(patch_hash=6bda04d7fbcc1e4259caef264f3cc5ae7f7a083d3b80eb724a97d7129cbb4237)':
+  '@libp2p/circuit-relay-v2@4.2.22(patch_hash=e69debee6439fcb938b7a969de004618949e4b8545c3de9239c74ebbbc1ba8a0)':
     dependencies:
       '@libp2p/crypto': 5.2.2
       '@libp2p/interface': 3.5.0
@@ -9356,6 +9367,10 @@ snapshots:
     dependencies:
       p-timeout: 8.1.0
 
+  p-limit@7.3.3:
+    dependencies:
+      yocto-queue: 1.2.2
+
   p-queue@9.3.5:
     dependencies:
       eventemitter3: 5.0.4
@@ -10067,6 +10082,8 @@ snapshots:
   yjs@13.6.33:
     dependencies:
       lib0: 0.2.121
+
+  yocto-queue@1.2.2: {}
 
   zod-to-json-schema@3.25.2(zod@4.7.3):
     dependencies:

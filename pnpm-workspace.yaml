@@ -48,7 +48,8 @@ patchedDependencies:
   "@homebridge/ciao@1.4.2": patches/@homebridge__ciao@1.4.2.patch
   # Makes circuits fit for long use. As published, a relay keeps a copy of all that the dialler sends, buffers without limit for a
   # slow reader, ends a circuit with its reservation, and may pick a circuit or a stale connection to carry a new one. A target
-  # leaks a listener with each reservation, and refuses a relay for good after one failed dial.
+  # leaks listeners and confirmed addresses with its reservations, fails to reserve if the relay's clock is behind, and refuses
+  # a relay for good after one failed dial.
   "@libp2p/circuit-relay-v2@4.2.22": patches/@libp2p__circuit-relay-v2@4.2.22.patch
   # Lets a timer be reset more than once. As published, a relay drops a reservation that has just been renewed.
   retimeable-signal@1.0.1: patches/retimeable-signal@1.0.1.patch

@@ -16,12 +16,20 @@ import { type StopResponse, withOutcome } from "./stop-outcome.ts";
 
 type Components = KnownStopsComponents & Pick<GpioUseCaseComponents, "clock" | "events" | "nodes" | "now">;
 
-/** A node that has not confirmed by then learns of the stop from the mesh document. */
+interface MeshStop {
+  readonly node: NodeId;
+  readonly request: StopRequest;
+  readonly ofMesh: EmergencyStop;
+}
+
+/** A node that has not confirmed by then is told again, and also learns of the stop from the mesh document. */
 const CONFIRMED_WITHIN_MS = 2_000;
 /** In a large mesh, most nodes have to be dialled first. So the wait applies to each this many of them. */
 const NODES_PER_WAIT = 8;
 /** The wait is also capped at this share of the timeout, so that the caller learns which nodes did not confirm. */
 const CONFIRMED_FRACTION = 0.75;
+/** Enough waits for a link to be found dead, and for a slow handshake through a relay. */
+const MAX_REPEATS = 10;
 
 /**
  * Emergency stop requests. A node's stop goes to that node; a mesh-wide one goes to all, and into the mesh document.
@@ -53,6 +61,9 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
       .catch((error: unknown) => logger.warn({ error }, "Failed to publish a mesh-wide emergency stop"));
     await unlessLate(clock, brief.timeoutMs / 2, publishing, async () => undefined);
     const responded = await responses;
+    const later = { ...context, signal: undefined, timeoutMs: confirmationWaitMs(others.length) };
+    for (const { node } of responded.filter((each) => !each.isConfirmed && each.node !== self))
+      void tellAgain(components, known, { node, request, ofMesh: record }, later);
     return withOutcome(list(context), responded);
   }
 
@@ -118,15 +129,21 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
   };
 }
 
+function confirmationWaitMs(nodeCount: number): number {
+  return CONFIRMED_WITHIN_MS * Math.max(1, Math.floor(nodeCount / NODES_PER_WAIT));
+}
+
 function untilConfirmed(context: CallContext, nodeCount: number): CallContext {
-  const waitMs = CONFIRMED_WITHIN_MS * Math.max(1, Math.floor(nodeCount / NODES_PER_WAIT));
-  return withTimeout(context, Math.min(waitMs, context.timeoutMs * CONFIRMED_FRACTION));
+  return withTimeout(
+    context,
+    Math.min(confirmationWaitMs(nodeCount), context.timeoutMs * CONFIRMED_FRACTION),
+  );
 }
 
 /** Passes a mesh-wide stop to one node. Never rejects. */
 async function tell(
   { logger, nodes, procedures }: Components,
-  input: { readonly node: NodeId; readonly request: StopRequest; readonly ofMesh: EmergencyStop },
+  input: MeshStop,
   context: CallContext,
 ): Promise<StopResponse> {
   const { node } = input;
@@ -137,6 +154,29 @@ async function tell(
   } catch (error) {
     logger.warn({ error, node }, "A node has not confirmed the mesh-wide emergency stop.");
     return { node, nodeName, isConfirmed: false };
+  }
+}
+
+/**
+ * Repeats a stop that may have gone down a dead link, while the network goes on looking for a relay. One long attempt
+ * could deliver the stop long after it was cleared. Never rejects.
+ */
+async function tellAgain(
+  { logger, procedures }: Components,
+  known: KnownStops,
+  input: MeshStop,
+  context: CallContext,
+): Promise<void> {
+  const isActive = () => known.ofMesh().some(({ id }) => id === input.ofMesh.id);
+  for (let count = 0; count < MAX_REPEATS && isActive(); count++) {
+    try {
+      await procedures.call(pinOwner.stop, input, context);
+      return;
+    } catch (error) {
+      logger.debug({ error, node: input.node }, "Could not repeat a mesh-wide emergency stop");
+      const code = errorCode(error);
+      if (code !== "DEADLINE_EXCEEDED" && code !== "UNAVAILABLE") return;
+    }
   }
 }
 

@@ -8,7 +8,7 @@ import {
   type PinSimulation,
   simulatedMachine,
 } from "@pi-controller/hardware";
-import { AddressBook, type Network } from "@pi-controller/mesh";
+import { AddressBook, type Network, openGater, RelayingNetwork } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
 import { Dispatcher, type MeshNodes, type Procedures } from "@pi-controller/procedures";
 import {
@@ -71,6 +71,8 @@ export interface GpioMeshOptions {
   /** Defaults to a virtual clock, which `run` and `finish` advance. */
   readonly clock?: Clock;
   readonly logger?: Logger;
+  /** Requests take a relay while a link is cut, and every node counts as alive. */
+  readonly hasRelays?: boolean;
   /** Lets a test give each process an output guard, and watch its drivers. */
   readonly openHardware?: (
     node: NodeId,
@@ -97,11 +99,18 @@ export class GpioMesh {
   readonly #machines = new Map<NodeId, Machine>();
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #hasRelays: boolean;
   readonly #random: Random = seededRandom(1);
 
-  constructor({ clock = new VirtualClock(), logger = silentLogger, openHardware }: Partial<GpioMeshOptions>) {
+  constructor({
+    clock = new VirtualClock(),
+    logger = silentLogger,
+    hasRelays = false,
+    openHardware,
+  }: Partial<GpioMeshOptions>) {
     this.#clock = clock;
     this.#logger = logger;
+    this.#hasRelays = hasRelays;
     this.#openHardware = openHardware ?? ((_node, _clock, open) => open());
     this.hub = new SimulatedNetwork({ clock, random: this.#random });
   }
@@ -215,8 +224,12 @@ export class GpioMesh {
     const logger = this.#logger;
     const random = this.#random;
     const process = this.hub.createPeer(id, { addressBook: new AddressBook(), logger });
-    const { network, clock } = process;
+    const { network: direct, circuits, clock } = process;
     const common = { clock, random, logger };
+    const members = { stateOf: () => "alive" as const, nameOf: String, observe: () => () => {} };
+    const network: Network = this.#hasRelays
+      ? new RelayingNetwork({ ...common, direct, circuits, gater: openGater, members })
+      : direct;
     const connected = () => network.status().connections.map(({ peer }) => peer);
     const documents = new Documents({
       ...process,
@@ -277,7 +290,7 @@ export class GpioMesh {
     const nodes: MeshNodes = {
       all: () => [...this.#machines.keys()],
       nameOf: (node) => node.replace("node-", ""),
-      stateOf: (node) => (node === id || connected().includes(node) ? "alive" : "dead"),
+      stateOf: (node) => (this.#hasRelays || node === id || connected().includes(node) ? "alive" : "dead"),
       observe: (listener) => network.observe((event) => "peer" in event && listener(event.peer)),
     };
     const audit = { record() {} };

@@ -1,6 +1,6 @@
 import type { Connection } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
-import { type Clock, errorMessage, type Logger } from "@pi-controller/runtime";
+import { type Clock, errorMessage, type Logger, repeat } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { MEMBER_HANDSHAKE_TIMEOUT_MS } from "../gating/readiness.ts";
 import type { Circuit, Circuits } from "../relay/ports.ts";
@@ -12,6 +12,8 @@ import { type Route, sendRequest } from "./request-sender.ts";
 
 /** The start of the protocol names of a relay ("hop") and of its target ("stop"). */
 const CIRCUIT_PROTOCOLS = "/libp2p/circuit/relay/";
+/** No event tells that a connection has fallen silent. */
+const RELAY_CHECK_MS = 250;
 
 interface Components {
   readonly clock: Clock;
@@ -44,9 +46,8 @@ export class Libp2pCircuits implements Circuits {
     if (link === undefined) return;
     const address = addressThrough(link.connection);
     this.#listening.add(address);
-    // This also fails if the relay's wall clock is behind, although the relay then holds the reservation.
     await this.#attached?.node.listen(multiaddr(address)).catch((error: unknown) => {
-      this.#components.logger.debug({ relay, error }, "A reservation at a relay may have failed");
+      this.#components.logger.debug({ relay, error }, "Could not reserve at a relay");
     });
   }
 
@@ -65,14 +66,26 @@ export class Libp2pCircuits implements Circuits {
     if (this.#attached === undefined || toRelay === undefined) {
       throw new NotConnectedError(target, "the relay is not connected");
     }
+    const { clock, logger } = this.#components;
     const { links, node } = this.#attached;
+    const lost = new AbortController();
+    const checkRelay = () => {
+      if (!toRelay.open || toRelay.isSilent) lost.abort(new Error("the relay stopped responding"));
+    };
+    const checks = repeat(clock, RELAY_CHECK_MS, checkRelay, (error) =>
+      logger.error({ relay, error }, "Failed to check a relay"),
+    );
     try {
       const address = multiaddr(`${addressThrough(toRelay.connection)}/p2p/${target}`);
+      const signal = AbortSignal.any([lost.signal, AbortSignal.timeout(MEMBER_HANDSHAKE_TIMEOUT_MS)]);
       // Forced, because libp2p would return a silent direct connection.
-      const options = { force: true, signal: AbortSignal.timeout(MEMBER_HANDSHAKE_TIMEOUT_MS) };
-      return circuitOf(this.#components.clock, await links.open(await node.dial(address, options)));
+      const connection = await node.dial(address, { force: true, signal });
+      lost.signal.addEventListener("abort", () => connection.abort(lost.signal.reason as Error));
+      return circuitOf(clock, await links.open(connection));
     } catch (error) {
       throw new NotConnectedError(target, errorMessage(error));
+    } finally {
+      checks.cancel();
     }
   }
 

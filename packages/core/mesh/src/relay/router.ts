@@ -1,5 +1,6 @@
-import { backoffMs, RecentMap, SerialQueue } from "@pi-controller/runtime";
+import { backoffMs, RecentMap } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import pLimit from "p-limit";
 import { isPresent } from "../membership/member-table.ts";
 import type { RelayComponents } from "./ports.ts";
 import type { Route } from "./route.ts";
@@ -31,8 +32,7 @@ export class Router {
   readonly #detours = new RecentMap<NodeId, Detour>(MAX_DETOURS);
   /** When requests last returned from a relay to the direct link. */
   readonly #returnedMs = new RecentMap<NodeId, number>(MAX_DETOURS);
-  readonly #queues = Array.from({ length: MAX_SEARCHES_AT_A_TIME }, () => new SerialQueue());
-  #searches = 0;
+  readonly #inTurn = pLimit(MAX_SEARCHES_AT_A_TIME);
   #lastRelay: NodeId | undefined;
 
   constructor(components: RelayComponents) {
@@ -77,9 +77,7 @@ export class Router {
     this.#detours.set(peer, detour);
     if (detour.route?.isUsable) return detour.route;
     if (nowMs < detour.nextSearchMs) return undefined;
-    detour.search ??= this.#queues[this.#searches++ % MAX_SEARCHES_AT_A_TIME]?.run(() =>
-      this.#search(peer, detour),
-    );
+    detour.search ??= this.#inTurn(() => this.#search(peer, detour));
     return detour.search;
   }
 

@@ -31,7 +31,7 @@ export interface NodeOptions {
   readonly listen: readonly string[];
   /** Part of every protocol name, so peers with a different mesh name cannot connect. */
   readonly meshName: string;
-  /** Limit on inbound connections. */
+  /** Inbound connections are refused at this many direct ones. Inbound circuits have the same limit, and count separately. */
   readonly maxConnections: number;
   /** Limit per sender (see `senderOf`). Unlimited by default, because peers may share a host. */
   readonly maxConnectionsOfHost?: number;
@@ -123,7 +123,8 @@ export async function createNode(
       }),
     ],
     connectionManager: {
-      maxConnections: options.maxConnections,
+      // libp2p counts circuits too, so those of each direction get a share. The gater enforces the inbound limits.
+      maxConnections: options.maxConnections * (member ? 3 : 1),
       maxIncomingPendingConnections: MAX_PENDING_INBOUND,
       inboundConnectionThreshold: INBOUND_CONNECTIONS_PER_SECOND,
       // The dialler sets the deadline. libp2p would end a handshake after 6 s.

@@ -90,3 +90,10 @@ describe("GossipOverlay.repair", () => {
     expect(one.router.streamsOutbound.get(one.link().peer)).toBe(held);
   });
 });
+
+describe("GossipOverlay.leave", () => {
+  it("makes gossipsub forget a peer that libp2p still counts as connected", () => {
+    one.overlay.leave(one.link());
+    expect([one.router.getPeers(), one.router.getSubscribers(TOPIC)]).toEqual([[], []]);
+  });
+});

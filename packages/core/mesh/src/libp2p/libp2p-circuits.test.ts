@@ -1,10 +1,11 @@
 // What only real circuits have: libp2p's timers, buffers and limits. The relay contract covers the rest.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { silentLogger } from "@pi-controller/runtime";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { type Circuit, RESERVATION_MS } from "../relay/ports.ts";
 import { createTestPeer, type TestPeer } from "../testing/libp2p-peer.ts";
-import { KEEP_ALIVE_INTERVAL_MS } from "./peer-link.ts";
+import { KEEP_ALIVE_INTERVAL_MS, PeerLink } from "./peer-link.ts";
 
 const MEGABYTE = 1024 * 1024;
 const OPTIONS = { timeoutMs: 30_000 };
@@ -15,8 +16,11 @@ afterEach(() => {
 });
 
 /** @param relay a peer to connect to */
-async function startPeer(relay?: TestPeer): Promise<TestPeer> {
-  const peer = await createTestPeer({ networkKey: new Uint8Array(32).fill(1) });
+async function startPeer(
+  relay?: TestPeer,
+  options: Parameters<typeof createTestPeer>[0] = {},
+): Promise<TestPeer> {
+  const peer = await createTestPeer({ ...options, networkKey: new Uint8Array(32).fill(1) });
   peer.network.handle("test.drop", async () => new Uint8Array());
   await peer.network.start(new AbortController().signal);
   onTestFinished(() => peer.network.stop());
@@ -40,7 +44,7 @@ async function startChain() {
       }
     }
   }
-  return { relay, reserve, dial, passTime };
+  return { relay, origin, target, reserve, dial, passTime };
 }
 
 function send(circuit: Circuit, bytes = 0): Promise<Uint8Array> {
@@ -103,4 +107,44 @@ it("carries more circuits through one relay than libp2p's default limits allow",
     circuits.push(await dial(target));
   }
   await expect(Promise.all(circuits.map((circuit) => send(circuit)))).resolves.toHaveLength(35);
+});
+
+it.each([-5, 5])("relays through a member whose clock is off by %i hours", async (hours) => {
+  // libp2p dates a reservation with `Date.now()` at the relay, and compares it with `new Date()` at the target.
+  const now = Date.now;
+  vi.spyOn(Date, "now").mockImplementation(() => now() + hours * 3_600_000);
+  const { relay, dial } = await startChain();
+  const debug = vi.fn();
+  const target = await startPeer(relay, { logger: { ...silentLogger, debug } });
+  await target.circuits.reserve(relay.network.self);
+  expect(debug).not.toHaveBeenCalledWith(expect.anything(), expect.stringContaining("at a relay"));
+  await expect(send(await dial(target))).resolves.toHaveLength(0);
+});
+
+it("counts only direct connections towards the limit on direct connections", async () => {
+  const { relay, origin, target, reserve, dial } = await startChain();
+  const hub = await startPeer(relay, { maxConnections: 2 });
+  await reserve(target);
+  await hub.circuits.dial(relay.network.self, target.network.self);
+  await reserve(hub);
+  await dial(hub);
+  const outcomes: string[] = [];
+  for (const { network } of [origin, await startPeer()]) {
+    const { addresses } = hub.network.status();
+    outcomes.push((await network.dial({ addresses }, OPTIONS.timeoutMs)).outcome);
+  }
+  expect(outcomes).toEqual(["connected", "unreachable"]);
+});
+
+it("gives up a dial as soon as the relay falls silent", async () => {
+  const { reserve, dial } = await startChain();
+  await reserve();
+  vi.spyOn(PeerLink.prototype, "isSilent", "get").mockReturnValue(true);
+  // Keeps the circuit's setup from finishing.
+  vi.spyOn(PeerLink.prototype, "caller").mockImplementation(function (this: PeerLink) {
+    return new Promise((_, reject) =>
+      this.connection.addEventListener("close", () => reject(new Error("closed"))),
+    );
+  });
+  await expect(dial()).rejects.toMatchObject({ code: "UNAVAILABLE" });
 });

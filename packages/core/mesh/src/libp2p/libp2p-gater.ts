@@ -21,7 +21,7 @@ interface Components {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connectionsOf: (peer: PeerId) => number;
-  /** Whether the host at this address has reached its connection limit. */
+  /** Whether a connection from this address would exceed a limit on connections. */
   readonly isCrowded: (address: string) => boolean;
 }
 
@@ -50,14 +50,12 @@ export function libp2pGater({
   const deniesAny = (...peers: PeerId[]) => !peers.every((peer) => gater.allows(peer.toString()));
   const handshakes = new HostSlots(PENDING_HANDSHAKES);
   const freeSlotOf = new WeakMap<MultiaddrConnection, () => void>();
-  const takesSlot = (connection: MultiaddrConnection) => {
+  const takeSlot = (connection: MultiaddrConnection) => {
     const evict = () =>
       connection.abort(new MeshError("RESOURCE_EXHAUSTED", "Too many handshakes are unfinished"));
     const free = handshakes.take(hostOf(connection), evict);
-    if (free === undefined) return false;
     freeSlotOf.set(connection, free);
     connection.addEventListener("close", free, { once: true });
-    return true;
   };
   return {
     denyInboundRelayReservation: deniesAny,
@@ -66,8 +64,11 @@ export function libp2pGater({
     denyDialPeer: denies,
     denyOutboundEncryptedConnection: denies,
     denyOutboundUpgradedConnection: denies,
-    denyInboundConnection: (connection) =>
-      isCrowded(connection.remoteAddr.toString()) || !takesSlot(connection),
+    denyInboundConnection(connection) {
+      if (isCrowded(connection.remoteAddr.toString())) return true;
+      takeSlot(connection);
+      return false;
+    },
     denyInboundEncryptedConnection: (peerId, connection) =>
       turnsAway(peerId, connection) || hasEnough(peerId),
     denyInboundUpgradedConnection(peerId, connection) {

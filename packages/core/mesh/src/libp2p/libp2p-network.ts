@@ -28,7 +28,7 @@ import type {
 import type { Circuits } from "../relay/ports.ts";
 import { type Call, RequestHandlers } from "../request-handlers.ts";
 import { createNode, type Node, type NodeOptions, requestProtocol, startNode } from "./create-node.ts";
-import { explainDialError, failedDial, isLoopback, machineOf } from "./dial-plan.ts";
+import { explainDialError, failedDial, isDirect, isLoopback, machineOf } from "./dial-plan.ts";
 import { candidatesFor, type Dial, dialler, directDialler, failoverDialler } from "./dialler.ts";
 import { GossipOverlay } from "./gossip-overlay.ts";
 import { Libp2pCircuits } from "./libp2p-circuits.ts";
@@ -109,12 +109,14 @@ class Libp2pNetwork implements Network {
   /** @throws MeshError FAILED_PRECONDITION when it cannot listen; the message names the port */
   async start(signal: AbortSignal): Promise<void> {
     const { clock, gater, logger } = this.#components;
-    const { maxConnectionsOfHost = Number.POSITIVE_INFINITY } = this.#options;
     const probation = new Probation(this.#components);
     const links = new PeerLinks({ ...this.#components, probation }, this.self, this.#protocol, {
       onReady: (link) => overlay.join(link),
       onConnected: (link) => this.#onConnected(link),
-      onDisconnected: (peer) => this.#events.emit({ kind: "disconnected", peer }),
+      onDisconnected: (last) => {
+        overlay.leave(last);
+        this.#events.emit({ kind: "disconnected", peer: last.peer });
+      },
       onDuplicateClosed: (kept) => {
         this.#recordAddress(kept);
         overlay.repairAfterDuplicate(kept);
@@ -127,9 +129,9 @@ class Libp2pNetwork implements Network {
           ...this.#components,
           probation,
           connectionsOf: (peer) => node.getConnections(peer).length,
-          isCrowded: (address) => this.#connectionsFrom(node, address) >= maxConnectionsOfHost,
+          isCrowded: (address) => this.#isCrowded(node, address),
         }),
-        whenReady: (connection) => links.readinessOf(connection).whenReady(),
+        whenReady: (connection) => links.admitStream(connection),
       },
       { ...this.#options, gossip: this.#gossip !== undefined },
     );
@@ -303,11 +305,15 @@ class Libp2pNetwork implements Network {
     this.#noticeAddresses();
   }
 
-  #connectionsFrom(node: Node, address: string): number {
+  #isCrowded(node: Node, address: string): boolean {
+    const { maxConnections, maxConnectionsOfHost = Number.POSITIVE_INFINITY } = this.#options;
+    const rivals = node
+      .getConnections()
+      .filter(({ direct, direction }) => (isDirect(address) ? direct : !direct && direction === "inbound"));
     const senderAt = (multiaddr: string) => senderOf(multiaddr.split("/")[2] ?? "");
     const sender = senderAt(address);
-    return node.getConnections().filter(({ remoteAddr }) => senderAt(remoteAddr.toString()) === sender)
-      .length;
+    const ofSender = rivals.filter(({ remoteAddr }) => senderAt(remoteAddr.toString()) === sender);
+    return rivals.length >= maxConnections || ofSender.length >= maxConnectionsOfHost;
   }
 
   /** Aborts instead of closing gracefully, so that a disallowed peer cannot delay the close. */

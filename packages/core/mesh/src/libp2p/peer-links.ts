@@ -1,4 +1,4 @@
-import type { Connection } from "@libp2p/interface";
+import type { Connection, StreamMuxer } from "@libp2p/interface";
 import { type Logger, sleep } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { Probation } from "../gating/probation.ts";
@@ -17,6 +17,8 @@ const PEER_BUDGET_BYTES = 32 * 1024 * 1024;
 const TOTAL_BUDGET_BYTES = 96 * 1024 * 1024;
 /** The limit for a peer on probation, which only has to send a few statements. */
 const PROBATION_BUDGET_BYTES = 64 * 1024;
+/** A peer on probation needs one request stream in each direction. */
+const MAX_PROBATION_STREAMS = 8;
 /** How long the preferred one of two connections has to answer a ping. */
 export const PROOF_TIMEOUT_MS = 2_000;
 const PROOF_POLL_MS = 100;
@@ -34,7 +36,7 @@ interface Listeners {
   /** A connection has been introduced; its peer may have others. */
   onReady(link: PeerLink): void;
   onConnected(link: PeerLink): void;
-  onDisconnected(peer: NodeId): void;
+  onDisconnected(last: PeerLink): void;
   /** A duplicate connection has closed, and `kept` remains. */
   onDuplicateClosed(kept: PeerLink): void;
 }
@@ -93,6 +95,17 @@ export class PeerLinks {
     return readiness;
   }
 
+  /**
+   * Resolves when an inbound stream other than a request stream may be read. Its data is buffered until then.
+   *
+   * @throws MeshError PERMISSION_DENIED for a peer on probation, which needs no such stream; as `ConnectionReadiness.whenReady`
+   */
+  async admitStream(connection: Connection): Promise<void> {
+    const readiness = this.readinessOf(connection);
+    if (!this.#components.gater.allows(readiness.peer)) throw notAllowed(readiness.peer);
+    await readiness.whenReady();
+  }
+
   /** Answers an incoming request. Its connection is not closed as a duplicate in the meantime. */
   async serve<T>(connection: Connection, answer: () => Promise<T>): Promise<T> {
     this.#serving.set(connection, this.#servedOn(connection) + 1);
@@ -128,6 +141,7 @@ export class PeerLinks {
     const budget = this.budgetOf(connection);
     const link = new PeerLink({ ...this.#components, connection, budget }, this.#protocol);
     connection.addEventListener("close", () => this.#onClose(link), { once: true });
+    if (!this.#components.gater.allows(link.peer)) this.#limitStreams(link);
     const opener =
       connection.direction === "outbound" ? "self" : { host: machineOf(connection.remoteAddr.toString()) };
     try {
@@ -150,6 +164,15 @@ export class PeerLinks {
     if (others.length === 0) this.#listeners.onConnected(link);
     else void this.#settleDuplicates(link.peer);
     return link;
+  }
+
+  /** Listens to the muxer, which libp2p does not expose, because no public hook sees a stream that never names a protocol. */
+  #limitStreams(link: PeerLink): void {
+    const { muxer } = link.connection as Connection & { readonly muxer: StreamMuxer };
+    muxer.addEventListener("stream", () => {
+      if (muxer.streams.length > MAX_PROBATION_STREAMS && !this.#components.gater.allows(link.peer))
+        link.abort("the peer opened too many streams on probation");
+    });
   }
 
   async #introduce(link: PeerLink): Promise<void> {
@@ -201,7 +224,7 @@ export class PeerLinks {
       return;
     }
     this.#ready.delete(link.peer);
-    this.#listeners.onDisconnected(link.peer);
+    this.#listeners.onDisconnected(link);
   }
 
   /**

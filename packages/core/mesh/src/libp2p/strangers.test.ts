@@ -2,17 +2,19 @@ import { randomBytes } from "node:crypto";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { generateKeyPair } from "@libp2p/crypto/keys";
+import type { Connection, StreamMuxer } from "@libp2p/interface";
 import { noise } from "@libp2p/noise";
 import { preSharedKey } from "@libp2p/pnet";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
+import { VirtualClock } from "@pi-controller/runtime/testing";
 import { createLibp2p } from "libp2p";
 import { afterEach, describe, expect, it } from "vitest";
 import { createTestPeer, createTestRequests, type TestPeer, until } from "../testing/libp2p-peer.ts";
 import { ReturningPeer } from "../testing/returning-peer.ts";
-import { createNode, type Node } from "./create-node.ts";
+import { createNode, type Node, requestProtocol } from "./create-node.ts";
 import { addressOf, expectFriendServed, startHome } from "./strangers.fixture.ts";
 
 const networkKey = new Uint8Array(32).fill(7);
@@ -49,6 +51,19 @@ async function speak(stranger: Node, address: string, protocol: string): Promise
   } catch {
     return "refused";
   }
+}
+
+/** A stranger's connection to a victim that keeps it on probation, because no timer ends the introduction. */
+async function connectOnProbation(): Promise<{ victim: TestPeer; connection: Connection }> {
+  const { examined, gater, introduction } = new ReturningPeer();
+  const victim = await createTestPeer({ gater, introduction, networkKey, clock: new VirtualClock() });
+  await victim.network.start(new AbortController().signal);
+  closers.push(() => victim.network.stop());
+  const stranger = await startStranger(networkKey);
+  await stranger.handle(requestProtocol("test"), () => undefined);
+  const connection = await stranger.dial(multiaddr(addressOf(victim)));
+  await until(() => examined.length === 1);
+  return { victim, connection };
 }
 
 interface Caller {
@@ -145,6 +160,31 @@ describe("libp2pNetwork with unknown peers", () => {
     expect(home.victim.network.status().connections.map(({ peer }) => peer)).toEqual([
       home.friend.network.self,
     ]);
+    await expectFriendServed(home);
+  });
+
+  it("refuses a peer on probation every stream that is not for requests", async () => {
+    const { victim, connection } = await connectOnProbation();
+    const protocols = victim.inventory().protocols.filter((name) => name !== requestProtocol("test"));
+    expect(protocols).not.toEqual([]);
+    for (const protocol of protocols) {
+      // The reset may arrive before the stream is returned.
+      const stream = await connection.newStream(protocol).catch(() => undefined);
+      await until(() => stream?.status !== "open", 10_000);
+    }
+    expect(connection.status).toBe("open");
+  });
+
+  it("disconnects a peer on probation that opens many streams without naming a protocol", async () => {
+    const { connection } = await connectOnProbation();
+    const { muxer } = connection as Connection & { muxer: StreamMuxer };
+    await Promise.all(Array.from({ length: 9 }, async () => muxer.createStream()));
+    await expect.poll(() => connection.status, { timeout: 10_000 }).not.toBe("open");
+  });
+
+  it("serves a member while its own host holds as many handshakes open as it can", async () => {
+    const home = await startHome({ networkKey });
+    await Promise.all(Array.from({ length: 128 }, () => openSocket(home.victim)));
     await expectFriendServed(home);
   });
 

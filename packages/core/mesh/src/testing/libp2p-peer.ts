@@ -1,5 +1,5 @@
 import { generateKeyPair } from "@libp2p/crypto/keys";
-import { type Logger, silentLogger, systemClock } from "@pi-controller/runtime";
+import { type Clock, type Logger, silentLogger, systemClock } from "@pi-controller/runtime";
 import { AddressBook } from "../address-book.ts";
 import { type ConnectionGater, type Introduction, openGater } from "../gating/ports.ts";
 import { libp2pNetwork, libp2pRequests } from "../libp2p/libp2p-network.ts";
@@ -23,6 +23,8 @@ export async function createTestPeer(
     gater?: ConnectionGater;
     introduction?: Introduction | undefined;
     networkKey?: Uint8Array;
+    clock?: Clock;
+    maxConnections?: number;
   } = {},
 ): Promise<TestPeer> {
   const addressBook = new AddressBook();
@@ -30,7 +32,7 @@ export async function createTestPeer(
     {
       privateKey: await generateKeyPair("Ed25519"),
       addressBook,
-      clock: systemClock(),
+      clock: options.clock ?? systemClock(),
       gater: options.gater ?? openGater,
       introduction: options.introduction,
       networkKey: options.networkKey,
@@ -39,7 +41,7 @@ export async function createTestPeer(
     {
       listen: options.listen ?? ["/ip4/127.0.0.1/tcp/0"],
       meshName: options.meshName ?? "test",
-      maxConnections: 50,
+      maxConnections: options.maxConnections ?? 50,
     },
   );
   return { ...ports, addressBook };

@@ -12,7 +12,7 @@ patchedDependencies:
   '@kubernetes/client-node@2.0.3': c7fbd193a6eedd099eda7d7604b4a670ef7b2c8d10545b2c27e25d3bacffc1a9
   '@libp2p/circuit-relay-v2@4.2.22': e69debee6439fcb938b7a969de004618949e4b8545c3de9239c74ebbbc1ba8a0
   '@libp2p/gossipsub@17.2.9': 47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d
-  '@libp2p/mdns@12.0.44': a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d
+  '@libp2p/mdns@12.0.44': b0f035e45734685f53a0f32ffe9777bb6ae9edb716c6948e7ed29546d8a179d5
   '@libp2p/peer-store@12.0.39': 599506375020828c2394b68a07789e0e5130dabde482e96a23077d4e18619997
   retimeable-signal@1.0.1: 1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d
   xsalsa20@1.2.0: 14c63054470ad5e9a2d7a3321086b9b8c97535c6d9d3ca6f54b9e8ae07dafb8c
@@ -612,7 +612,7 @@ importers:
         version: 3.5.0
       '@libp2p/mdns':
         specifier: 12.0.44
-        version: 12.0.44(patch_hash=a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d)
+        version: 12.0.44(patch_hash=b0f035e45734685f53a0f32ffe9777bb6ae9edb716c6948e7ed29546d8a179d5)
       '@libp2p/noise':
         specifier: 17.0.17
         version: 17.0.17
@@ -640,9 +640,6 @@ importers:
       '@pi-controller/schema':
         specifier: workspace:*
         version: link:../schema
-      dns-packet:
-        specifier: 5.6.1
-        version: 5.6.1
       libp2p:
         specifier: 3.6.2
         version: 3.6.2
@@ -665,6 +662,9 @@ importers:
       '@types/multicast-dns':
         specifier: 7.2.4
         version: 7.2.4
+      dns-packet:
+        specifier: 5.6.1
+        version: 5.6.1
 
   packages/core/operations:
     dependencies:
@@ -2487,7 +2487,7 @@ importers:
     devDependencies:
       '@libp2p/mdns':
         specifier: 12.0.44
-        version: 12.0.44(patch_hash=a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d)
+        version: 12.0.44(patch_hash=b0f035e45734685f53a0f32ffe9777bb6ae9edb716c6948e7ed29546d8a179d5)
       '@modelcontextprotocol/client':
         specifier: 2.6.0
         version: 2.6.0
@@ -6972,7 +6972,7 @@ snapshots:
       multiformats: 14.0.8
       weald: 1.1.3
 
-  '@libp2p/mdns@12.0.44(patch_hash=a7099d7285dd346fcdc740fc4b8eacee1574cb5c5d47b6816b06cfd618726b9d)':
+  '@libp2p/mdns@12.0.44(patch_hash=b0f035e45734685f53a0f32ffe9777bb6ae9edb716c6948e7ed29546d8a179d5)':
     dependencies:
       '@libp2p/interface': 3.5.0
       '@libp2p/interface-internal': 3.3.1

@@ -40,8 +40,8 @@ overrides:
 
 # Changes to libraries, each with its reason. The lock file has their hashes.
 patchedDependencies:
-  # Adds options for the socket and for the address filter. As published, it finds nobody without a default route, speaks only
-  # IPv4 on one interface, and announces no global address.
+  # Adds options for the socket and for the address filter, paces answers, and takes an infinite interval. As published, it finds
+  # nobody without a default route, speaks only IPv4 on one interface, announces no global address, and answers every query at once.
   "@libp2p/mdns@12.0.44": patches/@libp2p__mdns@12.0.44.patch
   # Adds options for the interfaces, the sockets and the logger, and leaves the process's error handling alone. As published, it
   # polls the interfaces, answers senders on any network, prints to the console, and installs source-map-support.

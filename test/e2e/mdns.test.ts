@@ -7,7 +7,14 @@ import { afterEach, describe, expect, it } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { nodeOf } from "../support/acts.ts";
 import { startMeshOn, startOn } from "../support/hosts.ts";
-import { clientCommand, discoverFrom, outputOf, resolveFrom, SHARED_NAME } from "../support/mdns.ts";
+import {
+  addressesFoundBy,
+  clientCommand,
+  discoverFrom,
+  outputOf,
+  resolveFrom,
+  SHARED_NAME,
+} from "../support/mdns.ts";
 import { Ethernet, type Host } from "../support/namespaces.ts";
 import { allConnected, Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { copyCard, readCard } from "../support/stolen-card.ts";
@@ -15,9 +22,6 @@ import { waitFor } from "../support/wait.ts";
 
 const cleanup = new Cleanup();
 afterEach(() => cleanup.run());
-
-/** Binds the mDNS port without sharing it. */
-const OCCUPY_PORT = `require("node:dgram").createSocket("udp4").bind(5353, () => console.log("bound"))`;
 
 function ethernet(): Ethernet {
   const made = new Ethernet();
@@ -29,6 +33,26 @@ function start([program = "", ...args]: readonly string[]) {
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
   cleanup.add(() => child.kill("SIGKILL"));
   return child;
+}
+
+/** Binds the mDNS port of one IP family without sharing it. */
+async function occupyPort(host: Host, type: "udp4" | "udp6") {
+  const options = JSON.stringify({ type, ipv6Only: type === "udp6" });
+  const program = `require("node:dgram").createSocket(${options}).bind(5353, () => console.log("bound"))`;
+  const occupant = start([...host.wrapper, process.execPath, "-e", program]);
+  await once(occupant.stdout, "data");
+  return occupant;
+}
+
+/** @returns the service name in each query for a mesh that the host has heard so far */
+async function watchMeshQueries(host: Host): Promise<() => readonly string[]> {
+  const { stdout } = start(clientCommand(host, "watch", ""));
+  let output = "";
+  stdout.on("data", (chunk) => {
+    output += String(chunk);
+  });
+  await once(stdout, "data");
+  return () => output.match(/^_pic-[0-9a-f]{10}\._tcp\.local$/gm) ?? [];
 }
 
 async function resolvesTo(laptop: Host, name: string, { address }: Pick<Host, "address">): Promise<void> {
@@ -139,8 +163,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("mDNS", () => {
   it("reports that another program has the port, and recovers when it is free", async () => {
     const lan = ethernet();
     const [host, laptop] = [lan.addHost("pi-a"), lan.addHost("laptop")];
-    const occupant = start([...host.wrapper, process.execPath, "-e", OCCUPY_PORT]);
-    await once(occupant.stdout, "data");
+    const occupant = await occupyPort(host, "udp4");
     const peer = await startOn(cleanup, host, "pi-a");
     await peer.claim("home");
     const statusOfEthernet = async () =>
@@ -152,6 +175,51 @@ describe.skipIf(skipWithout(capabilities.namespaces))("mDNS", () => {
     occupant.kill("SIGKILL");
     await waitFor("mDNS works again", async () => (await statusOfEthernet())?.status === "active");
     await isListedAt(laptop, host);
+  });
+
+  it("reports a failed link, and keeps working on the others", async () => {
+    const lan = ethernet();
+    const [host, laptop] = [lan.addHost("pi-a", "both"), lan.addHost("laptop")];
+    await occupyPort(host, "udp6");
+    const peer = await startOn(cleanup, host, "pi-a");
+    await peer.claim("home");
+    expect((await peer.mesh()).discovery.filter((entry) => entry.interface === "eth0")).toMatchObject([
+      { address: host.address, status: "active" },
+      { address: "fd99::1", status: "failed" },
+    ]);
+    await isListedAt(laptop, host);
+  });
+
+  it("sends no queries for a mesh until the node is claimed", async () => {
+    const lan = ethernet();
+    const [host, laptop] = [lan.addHost("pi-a"), lan.addHost("laptop")];
+    const queries = await watchMeshQueries(laptop);
+    const peer = await startOn(cleanup, host, "pi-a");
+    await resolvesTo(laptop, SHARED_NAME, host);
+    expect(queries()).toEqual([]);
+    await peer.claim("home");
+    await waitFor("the member queries for its mesh", () => queries().length > 0);
+  });
+
+  it("keeps querying for members after one has answered", async () => {
+    const lan = ethernet();
+    const { peers } = await startTwo(lan);
+    for (const [index, peer] of peers.entries()) {
+      const id = await nodeOf(peer);
+      await waitFor("the other member hears it", () => addressesFoundBy(peers[1 - index] ?? peer, id));
+    }
+    const queries = await watchMeshQueries(lan.addHost("laptop"));
+    await waitFor("a member queries again", () => queries().length > 0);
+  });
+
+  it("answers queries for members at most once a second", async () => {
+    const lan = ethernet();
+    const [host, laptop] = [lan.addHost("pi-a"), lan.addHost("laptop")];
+    const queries = await watchMeshQueries(laptop);
+    await (await startOn(cleanup, host, "pi-a")).claim("home");
+    const service = await waitFor("the member queries for its mesh", () => queries()[0]);
+    const threeAnswersMs = Number(await outputOf(clientCommand(laptop, "insist", service)));
+    expect(threeAnswersMs).toBeGreaterThan(2_000);
   });
 
   it("keeps answering after damaged packets, and prints nothing about them", async () => {

@@ -10,7 +10,11 @@ export const SHARED_NAME = "pi-controller.local";
 const CLIENT = join(repositoryRoot, "packages/core/mesh/src/testing/mdns-client.ts");
 
 /** The command line that runs `mdns-client.ts` on a host. */
-export function clientCommand(host: Host, command: "alias" | "garble" | "resolve", name: string): string[] {
+export function clientCommand(
+  host: Host,
+  command: "alias" | "garble" | "insist" | "resolve" | "watch",
+  name: string,
+): string[] {
   const own = host.address.includes(":") ? "::%eth0" : host.address;
   return [...host.wrapper, process.execPath, CLIENT, command, own, name];
 }

@@ -2,14 +2,12 @@ import type { PeerDiscovery, PeerInfo, Startable } from "@libp2p/interface";
 import type { mdns as libp2pMdns, MulticastDNSComponents } from "@libp2p/mdns";
 import { multiaddr } from "@multiformats/multiaddr";
 import {
-  backoffMs,
   type Clock,
   Emitter,
   type Logger,
   RateLimiter,
   RecentMap,
   SerialQueue,
-  SingleTimer,
   Subscriptions,
 } from "@pi-controller/runtime";
 import { multiaddrTextSchema, type NodeId } from "@pi-controller/schema";
@@ -19,13 +17,13 @@ import type { DiscoveredPeer, Discovery } from "../network.ts";
 import { dialableOn, MAX_ADDRESSES } from "./interfaces.ts";
 import { type Link, multicastOptions } from "./link.ts";
 import type { Mdns } from "./mdns.ts";
-import { serviceName } from "./mdns-topic.ts";
+import { type MdnsTalk, type MdnsTopic, serviceName } from "./mdns-topic.ts";
 
 interface Components {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Must be stopped after this service. */
-  readonly mdns: Pick<Mdns, "links" | "observeLinks" | "status">;
+  readonly mdns: Pick<Mdns, "links" | "observeLinks" | "speak" | "status">;
 }
 
 interface Options {
@@ -34,17 +32,16 @@ interface Options {
   readonly tag: string;
 }
 
-/** Every peer answers every query, so queries are rare. A peer that starts queries at once, and answers its own query too. */
-const QUERY_INTERVAL_MS = 10 * 60_000;
-/** That first query can be lost, and the library repeats it only when it is restarted. */
-const RESTART_BACKOFF = { initialMs: 1_000, maximumMs: 30_000 } as const;
 /** A warning is logged if no peer is found within this time. */
 const PATIENCE_MS = 15_000;
 const MAX_LOGGED_PEERS = 5_000;
 /** Anyone on the LAN can see the tag and forge peers. */
 const LOG_RATE = { perSecond: 1, burst: 100, maxSenders: 1 } as const;
 
-/** Finds the peers of one mesh on the local network, with one instance of `@libp2p/mdns` for each link. */
+/**
+ * Finds the peers of one mesh on the local network. On each link, an instance of `@libp2p/mdns` answers queries and hears answers.
+ * The link's browser repeats the queries, because the library neither backs off nor counts those of other peers.
+ */
 export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }: Options): Discovery {
   const onError = (error: unknown) => logger.error({ error }, "Peer discovery failed");
   const events = new Emitter<DiscoveredPeer>(onError);
@@ -52,61 +49,52 @@ export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }
   const logRate = new RateLimiter(LOG_RATE);
   const subscriptions = new Subscriptions();
   const queue = new SerialQueue();
-  const restartTimer = new SingleTimer(clock, restart);
-  let instances: readonly Startable[] = [];
+  const type = `pic-${tag}`;
+  const topic: MdnsTopic = { browsed: { type } };
+  const instances = new Map<Link, Startable>();
   let ownAddresses: readonly string[] = [];
-  let unansweredStarts = 0;
-  let isRunning = false;
+  /** Defined while this service runs. */
+  let talk: MdnsTalk | undefined;
   return {
     name: "discovery",
     async start() {
-      isRunning = true;
-      subscriptions.add(
-        mdns.observeLinks(onChange),
-        clock.setTimer(sayWhetherAlone, PATIENCE_MS),
-        restartTimer,
-      );
-      onChange();
+      talk = mdns.speak(topic);
+      const onLinks = () => void queue.run(matchLinks).catch(onError);
+      subscriptions.add(mdns.observeLinks(onLinks), clock.setTimer(sayWhetherAlone, PATIENCE_MS));
+      onLinks();
     },
     async stop() {
-      isRunning = false;
       subscriptions.end();
-      await queue.run(stopInstances);
+      const ending = talk?.end();
+      talk = undefined;
+      await Promise.all([ending, queue.run(matchLinks)]);
     },
     announce(addresses) {
       ownAddresses = addresses;
-      onChange();
+      if (talk === undefined) return;
+      // A new search queries at once, and a peer answers its own query too.
+      void talk.end();
+      talk = mdns.speak(topic);
     },
     observe: (listener) => events.on(listener),
     status: () => mdns.status(),
   };
 
-  function onChange(): void {
-    unansweredStarts = 0;
-    if (isRunning) restartTimer.set(0);
-  }
-
-  function restart(): void {
-    queue
-      .run(async () => {
-        const library = await import("@libp2p/mdns");
-        await stopInstances();
-        if (!isRunning) return;
-        restartTimer.ensure(backoffMs(++unansweredStarts, RESTART_BACKOFF));
-        instances = mdns.links().map((link) => {
-          const instance = createInstance(library.mdns, link, { ownAddresses, self, tag });
-          instance.addEventListener("peer", ({ detail }) => onPeer(detail, link));
-          return instance;
-        });
-        await Promise.all(instances.map(async (instance) => instance.start()));
-      })
-      .catch(onError);
-  }
-
-  async function stopInstances(): Promise<void> {
-    const running = instances;
-    instances = [];
-    await Promise.all(running.map(async (instance) => instance.stop()));
+  async function matchLinks(): Promise<void> {
+    const links = talk === undefined ? [] : mdns.links();
+    for (const [link, instance] of instances) {
+      if (links.includes(link)) continue;
+      instances.delete(link);
+      await instance.stop();
+    }
+    for (const link of links) {
+      if (instances.has(link)) continue;
+      const library = await import("@libp2p/mdns");
+      const instance = createInstance(library.mdns, link, { ownAddresses: () => ownAddresses, self, type });
+      instance.addEventListener("peer", ({ detail }) => onPeer(detail, link));
+      instances.set(link, instance);
+      await instance.start();
+    }
   }
 
   function onPeer({ id, multiaddrs }: PeerInfo, { local }: Link): void {
@@ -116,8 +104,6 @@ export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }
       .map(String)
       .filter((address) => multiaddrTextSchema.safeParse(address).success);
     if (peer === self || addresses.length === 0) return;
-    // A restart that a change has asked for is still needed.
-    if (unansweredStarts > 0) restartTimer.cancel();
     if (!logged.has(peer) && logRate.take("", clock.monotonic()) === 0) {
       logger.info({ interface: local.name, address: local.address, peer, addresses }, "Found a peer by mDNS");
     }
@@ -138,25 +124,32 @@ export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }
   }
 }
 
+interface InstanceOptions {
+  readonly ownAddresses: () => readonly string[];
+  readonly self: NodeId;
+  readonly type: string;
+}
+
 function createInstance(
   factory: typeof libp2pMdns,
   link: Link,
-  { ownAddresses, self, tag }: Options & { readonly ownAddresses: readonly string[] },
+  { ownAddresses, self, type }: InstanceOptions,
 ): PeerDiscovery & Startable {
-  const addresses = dialableOn(link.local, ownAddresses)
-    .slice(0, MAX_ADDRESSES)
-    .map((address) => multiaddr(`${withoutPeerId(address)}/p2p/${self}`));
+  const getAddresses = () =>
+    dialableOn(link.local, ownAddresses())
+      .slice(0, MAX_ADDRESSES)
+      .map((address) => multiaddr(`${withoutPeerId(address)}/p2p/${self}`));
   const { ip, ...socketOptions } = multicastOptions(link);
   return factory({
-    serviceTag: serviceName(`pic-${tag}`),
+    serviceTag: serviceName(type),
     peerName: self,
-    interval: QUERY_INTERVAL_MS,
+    interval: Number.POSITIVE_INFINITY,
     ip,
     socketOptions,
     // A global address is fine, since only those of this link are announced.
     addressFilter: () => true,
   })({
     logger: silentLibp2pLogger,
-    addressManager: { getAddresses: () => addresses } as MulticastDNSComponents["addressManager"],
+    addressManager: { getAddresses } as MulticastDNSComponents["addressManager"],
   }) as PeerDiscovery & Startable;
 }

@@ -48,7 +48,7 @@ export function commandsPage(): string {
 /** A section for each top-level word, in the order of the help. */
 function wordSections(): readonly string[] {
   const sectionOf = (title: string, command: TreeCommand | undefined): readonly string[] =>
-    command === undefined ? [] : [commandSection(title, describeCommand(command.load()))];
+    command === undefined ? [] : [commandSection(title, describeCommand(command.definition))];
   return Object.values(outline)
     .flatMap((words) => Object.keys(words))
     .map((word) => {

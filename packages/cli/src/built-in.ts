@@ -1,4 +1,3 @@
-import { cli } from "@pi-controller/catalog/pictl";
 import { type CustomCommand, readArguments } from "@pi-controller/cli-kit";
 import { appExecCommand, appRunCommand } from "./built-in/app-commands.ts";
 import { appShellCommand } from "./built-in/app-shell.ts";
@@ -12,8 +11,9 @@ import { restoreCommand } from "./built-in/restore.ts";
 import { toBlockCommand } from "./built-in/rule-to-block.ts";
 import { setupCommand } from "./built-in/setup.ts";
 import { updatesStatusCommand } from "./built-in/update-status.ts";
-import { indexedCustomCommands, type Place } from "./command-index.ts";
+import { type Place, placeIn } from "./commands.ts";
 import { completionScript, shells } from "./completion/scripts.ts";
+import { features } from "./features.ts";
 import { pigpiodCommand } from "./pigpiod/command.ts";
 
 const completionCommand: CustomCommand = {
@@ -25,38 +25,39 @@ const completionCommand: CustomCommand = {
   run: async (args, { terminal }) => terminal.print(completionScript(readArguments(args, {}).words[0])),
 };
 
-const ownCommands: Readonly<Record<string, () => CustomCommand>> = {
-  "account get": () => whoamiCommand,
-  "account recover": () => recoverCommand,
-  apply: () => applyCommand,
-  "apps exec": () => appExecCommand,
-  "apps run": () => appRunCommand,
-  "apps shell": () => appShellCommand,
-  "backups restore": () => restoreCommand,
-  completion: () => completionCommand,
-  contexts: () => contextsCommand,
-  export: () => exportCommand,
-  login: () => loginCommand,
-  logout: () => logoutCommand,
-  mcp: () => mcpCommand,
-  "nodes discover": () => discoverCommand,
-  "pins pigpiod": () => pigpiodCommand,
-  "rules to-block": () => toBlockCommand,
-  "security keys replace": () => replaceKeysCommand,
-  setup: () => setupCommand,
-  status: () => statusCommand,
-  "updates status": () => updatesStatusCommand,
-  version: () => versionCommand,
+const ownCommands: Readonly<Record<string, CustomCommand>> = {
+  "account get": whoamiCommand,
+  "account recover": recoverCommand,
+  apply: applyCommand,
+  "apps exec": appExecCommand,
+  "apps run": appRunCommand,
+  "apps shell": appShellCommand,
+  "backups restore": restoreCommand,
+  completion: completionCommand,
+  contexts: contextsCommand,
+  export: exportCommand,
+  login: loginCommand,
+  logout: logoutCommand,
+  mcp: mcpCommand,
+  "nodes discover": discoverCommand,
+  "pins pigpiod": pigpiodCommand,
+  "rules to-block": toBlockCommand,
+  "security keys replace": replaceKeysCommand,
+  setup: setupCommand,
+  status: statusCommand,
+  "updates status": updatesStatusCommand,
+  version: versionCommand,
 };
 
 export type NamedCommand = CustomCommand & Place;
 
 /** All hand-written commands: pictl's own, and those of the features. */
-export const builtInCommands: readonly (Place & { load(): NamedCommand })[] = [
-  ...Object.entries(ownCommands).map(([name, load]) => ({ name, load: () => ({ ...load(), name }) })),
-  ...indexedCustomCommands.map(({ feature, place }) => ({
-    ...place,
-    // The index was made from these declarations.
-    load: () => ({ ...(cli[feature]().customCommands?.[place.name] as CustomCommand), ...place }),
-  })),
+export const builtInCommands: readonly NamedCommand[] = [
+  ...Object.entries(ownCommands).map(([name, command]) => ({ ...command, name })),
+  ...features.flatMap((feature) =>
+    Object.entries(feature.customCommands ?? {}).map(([name, command]) => ({
+      ...command,
+      ...placeIn(feature, name),
+    })),
+  ),
 ];

@@ -1,29 +1,57 @@
-import { contracts } from "@pi-controller/catalog/pictl";
-import type { Definition } from "@pi-controller/client/definitions";
+import { cli } from "@pi-controller/catalog/cli";
+import { contracts } from "@pi-controller/catalog/contracts";
+import type { FeatureCli } from "@pi-controller/cli-kit";
+import { type Definition, definitionsOf } from "@pi-controller/client/definitions";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
-import { type IndexedProcedure, indexedProcedures, type Place } from "./command-index.ts";
+import { optionsOf } from "./features.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */
 export type Command = ProcedureDefinition &
   Partial<Pick<UploadDefinition, "maxBytes"> & Pick<DownloadDefinition, "mediaType">>;
 
-/** Every procedure that is available over HTTP. Reading it builds the schemas of all features. */
-export const commands: readonly Command[] = indexedProcedures.map(commandOf);
+/** A command's full name, and which help pages list it. */
+export interface Place {
+  /** Such as `users roles set`. */
+  readonly name: string;
+  readonly isHidden?: true;
+  readonly isForClusterApps?: true;
+}
 
-export function commandOf({ contract, exportName }: IndexedProcedure): Command {
-  const definition = Reflect.get(contracts[contract](), exportName) as Definition;
+/** Every procedure that is available over HTTP. */
+export const commands: readonly Command[] = definitionsOf(contracts).map(commandOf);
+
+const declarations: Readonly<Record<string, FeatureCli>> = cli;
+const places: ReadonlyMap<string, Place> = new Map(
+  Object.entries(contracts).flatMap(([feature, contract]) => {
+    const declared = declarations[feature] ?? {};
+    return definitionsOf({ contract }).map(({ name }) => {
+      const usual = name.replace(/^(.+?)\./, (_, noun: string) => `${declared.nouns?.[noun] ?? noun} `);
+      return [name, placeIn(declared, optionsOf(name).name ?? usual)] as const;
+    });
+  }),
+);
+
+export function placeIn({ hidden = [], isForClusterApps }: FeatureCli, name: string): Place {
+  return {
+    name,
+    ...(hidden.includes(name) && { isHidden: true }),
+    ...(isForClusterApps && /^apps \S+$/.test(name) && { isForClusterApps }),
+  };
+}
+
+function commandOf(definition: Definition): Command {
   if ("maxBytes" in definition) return { ...definition, effect: "write" };
   return "mediaType" in definition ? { ...definition, output: z.null(), effect: "read" } : definition;
 }
 
 /** @param procedure its name, such as `roles.put` */
 export function placeOf(procedure: string): Place {
-  const indexed = indexedProcedures.find(({ name }) => name === procedure);
-  if (indexed === undefined) throw new RangeError(`No feature declares the procedure ${procedure}`);
-  return indexed.place;
+  const place = places.get(procedure);
+  if (place === undefined) throw new RangeError(`No feature declares the procedure ${procedure}`);
+  return place;
 }
 
 /** Such as `users roles set` for the procedure `roles.put`. */

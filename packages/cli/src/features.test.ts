@@ -1,8 +1,7 @@
 import type { Caller } from "@pi-controller/cli-kit";
 import { expect, it } from "vitest";
-import { catalogOwners, referenceEntries } from "./command-index.ts";
 import { commands } from "./commands.ts";
-import { findCatalog, optionsOf } from "./features.ts";
+import { features, findCatalog, optionsOf } from "./features.ts";
 import { fieldsOf } from "./input/fields.ts";
 
 it("every reference names an existing catalog and command flag", () => {
@@ -13,17 +12,14 @@ it("every reference names an existing catalog and command flag", () => {
       `${each.name.split(".")[0]} ${flag}`,
     ]);
   });
-  for (const [key, kind] of referenceEntries) {
+  for (const [key, kind] of features.flatMap(({ references = {} }) => Object.entries(references))) {
     expect(flags).toContain(key);
     if (kind !== null) expect(findCatalog(kind), key).toBeDefined();
   }
 });
 
-it.each([
-  ["catalogs", catalogOwners],
-  ["references", referenceEntries],
-] as const)("no two features declare the same name in %s", (_part, entries) => {
-  const names = entries.map(([name]) => name);
+it.each(["catalogs", "references"] as const)("no two features declare the same name in %s", (part) => {
+  const names = features.flatMap((feature) => Object.keys(feature[part] ?? {}));
   expect(names).toEqual([...new Set(names)]);
 });
 

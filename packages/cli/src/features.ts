@@ -1,36 +1,32 @@
 // Looks up the features' declarations for pictl.
-import { cli } from "@pi-controller/catalog/pictl";
-import type { CommandOptions, NameCatalog } from "@pi-controller/cli-kit";
-import { catalogOwners, indexedProcedures, referenceEntries } from "./command-index.ts";
+import { cli } from "@pi-controller/catalog/cli";
+import type { CommandOptions, FeatureCli, NameCatalog } from "@pi-controller/cli-kit";
 
-const references: ReadonlyMap<string, string | null> = new Map(referenceEntries);
+export const features: readonly FeatureCli[] = Object.values(cli);
+
+const catalogs = new Map(features.flatMap((feature) => Object.entries(feature.catalogs ?? {})));
+const references = new Map(features.flatMap((feature) => Object.entries(feature.references ?? {})));
 const mergedOptions = new Map<string, CommandOptions>();
+for (const { options, procedures } of features.flatMap((feature) => feature.commands ?? [])) {
+  for (const procedure of procedures) {
+    const earlier = optionsOf(procedure);
+    mergedOptions.set(procedure, { ...earlier, ...options, ...joinedPlans(earlier, options) });
+  }
+}
 
 export function findCatalog(kind: string): NameCatalog | undefined {
-  const feature = new Map(catalogOwners).get(kind);
-  return feature && cli[feature]().catalogs?.[kind];
+  return catalogs.get(kind);
 }
 
 /** @param procedure its name, such as `pins.reserve` */
 export function optionsOf(procedure: string): CommandOptions {
-  const options = mergedOptions.get(procedure) ?? mergeOptions(procedure);
-  mergedOptions.set(procedure, options);
-  return options;
+  return mergedOptions.get(procedure) ?? {};
 }
 
 /** @returns the name of the catalog that a procedure's flag refers to, if any */
 export function referenceOf(procedure: string, flag: string): string | undefined {
   const own = references.get(`${procedure} ${flag}`);
   return (own === undefined ? references.get(`${procedure.split(".")[0]} ${flag}`) : own) ?? undefined;
-}
-
-function mergeOptions(procedure: string): CommandOptions {
-  const features = indexedProcedures.find(({ name }) => name === procedure)?.optionsFrom ?? [];
-  const merged: CommandOptions = {};
-  for (const { options, procedures } of features.flatMap((feature) => cli[feature]().commands ?? [])) {
-    if (procedures.includes(procedure)) Object.assign(merged, options, joinedPlans({ ...merged }, options));
-  }
-  return merged;
 }
 
 /** Several features can each describe a part of a change, as devices and rules do when a device is deleted. */

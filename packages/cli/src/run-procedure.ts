@@ -13,6 +13,7 @@ import { Reservations } from "@pi-controller/pins/cli";
 import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { callWhole } from "./call-whole.ts";
+import { confirmClearing } from "./clearing-stops.ts";
 import { type CommandLine, parseCommandLine } from "./command-line.ts";
 import type { Command } from "./commands.ts";
 import { Confirmation } from "./confirmation.ts";
@@ -20,6 +21,7 @@ import { MeshSession } from "./connection/mesh-session.ts";
 import { optionsOf } from "./features.ts";
 import { downloadFile, uploadFile } from "./file-transfer.ts";
 import { commandHelp } from "./help/help.ts";
+import { channelsInMesh, withDeviceValues } from "./input/device-values.ts";
 import { fieldsOf, type InputFields } from "./input/fields.ts";
 import { readInput } from "./input/read-input.ts";
 import type { Names } from "./input/read-value.ts";
@@ -163,10 +165,10 @@ async function confirmedInput({
     terminal: { ...terminal, askSecret: (question) => confirmation.askSecret(question) },
     beforeSecrets: (partial) => confirmation.showPlan(partial),
   });
-  const input = WITH_DEVICE_VALUES.includes(procedure.name) ? await readDeviceValues(given, mesh) : given;
+  const input = WITH_DEVICE_VALUES.includes(procedure.name)
+    ? await withDeviceValues(given, channelsInMesh(mesh))
+    : given;
   if (procedure.name === clearStop.name || procedure.name === clearStopOfAll.name) {
-    // It joins two features, and other commands need not load the devices.
-    const { confirmClearing } = await import("./clearing-stops.ts");
     const node = typeof input["id"] === "string" ? input["id"] : undefined;
     const components = { client: await mesh.client(), terminal };
     const named = typeof input["stops"] === "string" ? input["stops"].split(",") : undefined;
@@ -183,15 +185,6 @@ async function confirmedInput({
     await warnOfRestart({ client: mesh, terminal }, String(input["id"]));
   }
   return (await confirmation.confirm(input)) ? input : undefined;
-}
-
-async function readDeviceValues(
-  input: Record<string, unknown>,
-  mesh: MeshSession,
-): Promise<Record<string, unknown>> {
-  // Other commands need not load the devices.
-  const { channelsInMesh, withDeviceValues } = await import("./input/device-values.ts");
-  return withDeviceValues(input, channelsInMesh(mesh));
 }
 
 function startsOperation({ effect, output }: Command): boolean {

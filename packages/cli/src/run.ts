@@ -72,8 +72,8 @@ async function answerUnknown(argv: readonly string[], terminal: Terminal): Promi
 
 async function runFound(found: FoundCommand, environment: Environment): Promise<number> {
   if (asksForHelp(found.args)) {
-    const own = found.command.load();
-    const variant = clusterVariantOf(found.command)?.load();
+    const own = found.command.definition;
+    const variant = clusterVariantOf(found.command)?.definition;
     // A generated command prints its own help, after it has checked its flags.
     if ("run" in own || variant !== undefined) {
       const both = variant === undefined ? [own] : [own, variant];
@@ -85,7 +85,7 @@ async function runFound(found: FoundCommand, environment: Environment): Promise<
     ...found,
     env: environment.env,
     run({ args, command }) {
-      const own = command.load();
+      const own = command.definition;
       return "run" in own ? runBuiltIn(own, args, environment) : runGenerated(own, args, environment);
     },
   });

@@ -1,11 +1,10 @@
 // A command line for every command of pictl, made from the example in its help, and a way to run it in this process.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Command, commands, placeOf } from "@pi-controller/cli/commands";
+import { type Command, type Place as CommandPlace, commands, placeOf } from "@pi-controller/cli/commands";
 import { SAMPLE_ULID } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { builtInCommands } from "../../../packages/cli/src/built-in.ts";
-import type { Place as CommandPlace } from "../../../packages/cli/src/command-index.ts";
 import { exampleOf } from "../../../packages/cli/src/help/examples.ts";
 import { run } from "../../../packages/cli/src/run.ts";
 import { allCommands, commandNamed } from "../../../packages/cli/src/tree/tree.ts";
@@ -67,7 +66,7 @@ const FILES: Readonly<Record<string, string>> = {
 
 function lineOf(name: string): CommandLine {
   const procedure = commands.find((each) => nameOf(placeOf(each.name)) === name);
-  const own = builtInCommands.find((each) => nameOf(each) === name)?.load();
+  const own = builtInCommands.find((each) => nameOf(each) === name);
   const example =
     own?.example ??
     (procedure ? exampleOf(procedure).slice(`pictl ${placeOf(procedure.name).name}`.length) : "");

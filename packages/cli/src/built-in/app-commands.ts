@@ -1,4 +1,5 @@
 // These join two features: apps starts the command, and jobs carries its input and output.
+import { execInApp, runInApp } from "@pi-controller/apps/contract";
 import {
   askPassword,
   type CommandEnvironment,
@@ -57,7 +58,6 @@ async function run(
   // Otherwise the -u of `mysql -u root` would be taken for ours.
   if (rest.length > 0 && args.slice(-rest.length).some((word, index) => word !== rest[index]))
     throw new UsageError("Put -- in front of a command that has options");
-  const { execInApp, runInApp } = await import("@pi-controller/apps/contract");
   const { initialSize, OPEN_TIMEOUT_MS, runPiped, runSession, SESSION_OPTIONS } = await import(
     "@pi-controller/jobs/shell"
   );

@@ -1,4 +1,5 @@
 // It joins two features: apps opens the terminal, and jobs carries its input and output.
+import { openAppShell } from "@pi-controller/apps/contract";
 import {
   askPassword,
   type CustomCommand,
@@ -29,7 +30,6 @@ export const appShellCommand: CustomCommand = {
     const { columns } = terminal;
     if (!terminal.isInteractive || columns === undefined)
       throw new UsageError("pictl apps shell needs a terminal");
-    const { openAppShell } = await import("@pi-controller/apps/contract");
     const { initialSize, OPEN_TIMEOUT_MS, runSession, SESSION_OPTIONS } = await import(
       "@pi-controller/jobs/shell"
     );

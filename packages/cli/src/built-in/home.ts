@@ -1,4 +1,4 @@
-import { contracts } from "@pi-controller/catalog/pictl";
+import { contracts } from "@pi-controller/catalog/contracts";
 import { type CustomCommand, contextFlag, readArguments, readText, UsageError } from "@pi-controller/cli-kit";
 
 /** More than other files, because it holds the scripts of all jobs. */
@@ -31,7 +31,7 @@ export const applyCommand: CustomCommand = {
     return withMesh(
       values.context,
       (mesh) => {
-        const listAlertChannels = () => mesh.call(contracts.alerts().listChannels, {});
+        const listAlertChannels = () => mesh.call(contracts.alerts.listChannels, {});
         return applyHome({ env, listAlertChannels, mesh, terminal }, source, { dryRun, prune, yes });
       },
       {

@@ -1,5 +1,5 @@
 import type { Caller } from "@pi-controller/cli-kit";
-import type { Job } from "@pi-controller/jobs/contract";
+import { type Job, listJobs } from "@pi-controller/jobs/contract";
 import { ifAnswered } from "../if-answered.ts";
 
 /** Longer than a node waits for others, or for a cluster. */
@@ -9,7 +9,6 @@ type JobStatus = Pick<Job, "kind" | "name" | "reason" | "state">;
 
 /** The schedules and services. @returns null if the node cannot tell, or the user may not list jobs */
 export async function readStandingJobs(client: Caller): Promise<JobStatus[] | null> {
-  const { listJobs } = await import("@pi-controller/jobs/contract");
   const list = await ifAnswered(client.call(listJobs, { limit: 1 }, { timeoutMs: TIMEOUT_MS }));
   const standing = list?.items.filter(({ kind }) => kind !== "once");
   return standing?.map(({ kind, name, reason, state }) => ({ name, kind, state, reason })) ?? null;

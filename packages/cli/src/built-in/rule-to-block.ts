@@ -6,7 +6,9 @@ import {
   readArguments,
   UsageError,
 } from "@pi-controller/cli-kit";
-import type { Rule } from "@pi-controller/rules/contract";
+import { listDevices } from "@pi-controller/devices/contract";
+import { warningLines } from "@pi-controller/rules/cli";
+import { asBlock, getRule, type Rule, specOf, updateRule } from "@pi-controller/rules/contract";
 import { MeshError } from "@pi-controller/schema";
 
 const flags = { context: contextFlag } as const;
@@ -27,7 +29,6 @@ export const toBlockCommand: CustomCommand = {
     if (name === undefined) throw new UsageError("Name the rule, as in: pictl rules to-block dry-run");
     return withMesh(values.context, async (mesh) => {
       const rule = await saveAsBlock(mesh, await mesh.names.id("rule", name));
-      const { warningLines } = await import("@pi-controller/rules/cli");
       terminal.print(`${plainText(rule.text ?? rule.name)}\n`);
       for (const line of warningLines(rule)) terminal.note(`${plainText(line)}\n`);
     });
@@ -36,8 +37,6 @@ export const toBlockCommand: CustomCommand = {
 
 /** @throws MeshError FAILED_PRECONDITION if the rule has nothing to turn into a block */
 async function saveAsBlock(mesh: Caller, name: string): Promise<Rule> {
-  const { listDevices } = await import("@pi-controller/devices/contract");
-  const { asBlock, getRule, specOf, updateRule } = await import("@pi-controller/rules/contract");
   const [rule, { items }] = await Promise.all([mesh.call(getRule, { name }), mesh.call(listDevices, {})]);
   const spec = asBlock(specOf(rule), (wanted) => items.find((device) => device.name === wanted));
   if (spec !== undefined) return mesh.call(updateRule, spec);

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { confirmPrintedKit, createPendingKit } from "@pi-controller/backups/cli";
 import {
   type CommandEnvironment,
   type CustomCommand,
@@ -72,7 +73,6 @@ async function setUp(args: readonly string[], environment: CommandEnvironment): 
     { env: { ...env, [PASSWORD_VARIABLE]: password }, terminal },
   );
   terminal.note(`Created the mesh, and logged in to ${context}\n`);
-  const { confirmPrintedKit, createPendingKit } = await import("@pi-controller/backups/cli");
   await withMesh(context, async (mesh) => {
     const text = await createPendingKit(mesh, { password });
     terminal.print(text);

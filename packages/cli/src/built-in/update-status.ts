@@ -1,3 +1,4 @@
+import { listApps } from "@pi-controller/apps/contract";
 import {
   type Caller,
   type CustomCommand,
@@ -46,7 +47,6 @@ export const updatesStatusCommand: CustomCommand = {
 };
 
 async function readSources(client: Caller): Promise<UpdateSources> {
-  const { listApps } = await import("@pi-controller/apps/contract");
   // If this list is refused, there is nothing to show.
   const versions = await client.call(listUpgrades, {});
   const [releases, debian, clusters, apps] = await Promise.all([

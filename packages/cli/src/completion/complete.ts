@@ -52,7 +52,7 @@ async function candidatesAfter(
   const found = findCommand([...before, "…"]);
   if (found === undefined) return [];
   if (last === "--kind" && clusterVariantOf(found.command) !== undefined) return appKinds;
-  const [command, args] = [found.command.load(), found.args.slice(0, -1)];
+  const [command, args] = [found.command.definition, found.args.slice(0, -1)];
   if (!("run" in command)) return argumentsOf(command, args, isFlag, values);
   if (isFlag) return [...Object.keys(command.flags), "help"].map((flag) => `--${flag}`);
   const flag = command.flags[last?.replace(/^--/, "") ?? ""];

@@ -1,3 +1,4 @@
+import { verifyCode } from "@pi-controller/access/cli";
 import { allPages, type Mesh, type Terminal } from "@pi-controller/cli-kit";
 import type { Client } from "@pi-controller/client";
 import { getTimeZone, listNodes } from "@pi-controller/nodes/contract";
@@ -31,7 +32,7 @@ export class MeshSession implements Mesh {
   ) {
     const prompt = terminal?.isInteractive === true && {
       onCodeNeeded: async (password: string | undefined): Promise<void> =>
-        (await import("@pi-controller/access/cli")).verifyCode(this, { env, terminal }, password),
+        verifyCode(this, { env, terminal }, password),
     };
     this.#connection = once(() => liveConnectionOf(env, context, options.keepAlive));
     this.forgetLastCheck = async () => forgetLastCheck(await this.#connection(), settingsFile(env));

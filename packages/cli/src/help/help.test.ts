@@ -88,5 +88,5 @@ describe("the help of every command", () => {
 
 it("says in the help for clusters how to upgrade one", () => {
   const [, command = ""] = /To upgrade a cluster: pictl (.*)/.exec(groupHelp(["clusters"]) ?? "") ?? [];
-  expect(findCommand(command.split(" "))?.command.load()).toMatchObject({ name: "clusters.upgrade" });
+  expect(findCommand(command.split(" "))?.command.definition).toMatchObject({ name: "clusters.upgrade" });
 });

@@ -62,13 +62,14 @@ export function groupHelp(words: readonly string[]): string | undefined {
   const shown = commandsBelow(nouns, shownCommands);
   // A noun whose commands are all hidden still has help for those who know it.
   const below = shown.length > 0 ? shown : commandsBelow(nouns);
-  const own = commandNamed(group)?.load();
+  const own = commandNamed(group)?.definition;
   const lists = [...byParent(below)].flatMap(([parent, members]) =>
     [...Map.groupBy(members, parent === "apps" ? appHeading : () => "")]
       .toSorted(([one], [other]) => one.localeCompare(other, "en"))
       .map(
         ([heading, listed]) =>
-          heading + columns(listed.map((each) => [each.name.slice(group.length + 1), each.load().summary])),
+          heading +
+          columns(listed.map((each) => [each.name.slice(group.length + 1), each.definition.summary])),
       ),
   );
   return sections([

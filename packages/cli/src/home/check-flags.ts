@@ -1,10 +1,10 @@
-import { contracts } from "@pi-controller/catalog/pictl";
+import { contracts } from "@pi-controller/catalog/contracts";
 import type { HomeFlag } from "./flags.ts";
 import type { Problems } from "./problems.ts";
 import type { SectionPlan } from "./section-plan.ts";
 
 export function checkFlags({ saves }: SectionPlan<HomeFlag>, problems: Problems): void {
-  const { typeOfFlagValue } = contracts.flags();
+  const { typeOfFlagValue } = contracts.flags;
   for (const save of saves) {
     const type = typeOfFlagValue(save.spec.value);
     for (const [index, { labels, node, value }] of save.spec.overrides.entries()) {

@@ -1,7 +1,7 @@
 // Finds what the nodes would refuse, with the features' own checks, against the mesh as it will be after the plan.
 
+import { contracts } from "@pi-controller/catalog/contracts";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { contracts } from "@pi-controller/catalog/pictl";
 import type { Caller } from "@pi-controller/cli-kit";
 import { type DeviceInfo, devicesInFormula } from "@pi-controller/device-model";
 import { checkInterlockAmong, checkWiring, infoOf, inOrderOfCreation } from "@pi-controller/devices/checks";
@@ -60,7 +60,7 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
     placement.kind === "cluster" ? `schedules in cluster ${placement.cluster}` : undefined,
   );
   checkCount(components, plan.of(views), MAX_VIEWS, () => "views");
-  checkCount(components, plan.of(flags), contracts.flags().MAX_FLAGS, () => "flags");
+  checkCount(components, plan.of(flags), contracts.flags.MAX_FLAGS, () => "flags");
   checkFlags(plan.of(flags), components.problems);
   for (const save of plan.of(labelledNodes).saves.filter(({ before }) => before === undefined))
     components.problems.addField(save, { field: "name", message: "is not a node of this mesh" });

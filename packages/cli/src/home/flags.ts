@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import { contracts } from "@pi-controller/catalog/pictl";
+import { contracts } from "@pi-controller/catalog/contracts";
 import * as z from "zod";
 import { ifAllowed } from "../if-answered.ts";
 import type { Section } from "./section.ts";
 
-const contract = contracts.flags();
+const contract = contracts.flags;
 const { definitionSchema, overrideSchema, typeOfFlagValue } = contract;
 
 const homeOverrideSchema = z.strictObject({

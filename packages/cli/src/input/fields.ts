@@ -1,5 +1,5 @@
 import { userIdSchema } from "@pi-controller/access/contract";
-import { contracts } from "@pi-controller/catalog/pictl";
+import { contracts } from "@pi-controller/catalog/contracts";
 import { type DurationField, durationField } from "@pi-controller/cli-kit";
 import { formulaSchema } from "@pi-controller/device-model";
 import { fencingTokenSchema, gpioValueSchema, reservationIdSchema } from "@pi-controller/pins/contract";
@@ -128,8 +128,8 @@ function templateEntries(kind: "devices" | "rules"): Field["type"] {
 /** The contract of templates cannot name the fields of other features. */
 function templateEntrySchema(kind: "devices" | "rules"): z.ZodObject {
   return kind === "rules"
-    ? contracts.rules().ruleRequestSchema
-    : contracts.devices().createDevice.input.omit({ allowPending: true, node: true, secrets: true });
+    ? contracts.rules.ruleRequestSchema
+    : contracts.devices.createDevice.input.omit({ allowPending: true, node: true, secrets: true });
 }
 
 /** The flag that help and completion show: `ttl` for `ttl-ms`, which stays valid. */

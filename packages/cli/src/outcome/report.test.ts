@@ -33,7 +33,7 @@ async function reported(line: string, output: unknown, later?: unknown, options:
   } as unknown as Reporting["client"];
   const names = { labels: async () => new Map([[NODE, "porch"]]), simulated: async () => [] };
   const reporting = { client, names, terminal, format: undefined, waits: true, skippedQuestion: false };
-  const code = await report(commandNamed(line)?.load() as Command, output, { ...reporting, ...options });
+  const code = await report(commandNamed(line)?.definition as Command, output, { ...reporting, ...options });
   return { code, stdout: printed.join(""), stderr: notes.join("") };
 }
 

@@ -1,5 +1,7 @@
 // Commands whose argument decides which feature answers: `apps` for both kinds of apps, and `logs` for nodes, apps and jobs.
+
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
+import { listApps } from "@pi-controller/apps/contract";
 import { type Environment, exitCodeOfError, exitCodes, type Mesh, UsageError } from "@pi-controller/cli-kit";
 import { MeshError, readChoice } from "@pi-controller/schema";
 import type { NamedCommand } from "../built-in.ts";
@@ -80,7 +82,6 @@ async function explainKind(invocation: Invocation, notFound: MeshError): Promise
 }
 
 async function kindsOf(mesh: Mesh, name: string): Promise<readonly AppKind[]> {
-  const { listApps } = await import("@pi-controller/apps/contract");
   const { items } = await mesh.call(listApps, {});
   return items.filter((app) => app.name === name).map(({ kind }) => kind);
 }
@@ -111,11 +112,11 @@ async function lookUp<T>(
 /** Tells arguments from the values of flags. A flag that the command lacks may belong to its variant for clusters. */
 function parse({ args, command }: Invocation): { positionals: string[]; values: Record<string, unknown> } {
   const read = (options: ParseArgsOptionsConfig) => parseArgs({ args: [...args], options, strict: false });
-  const own = flagsOf(command.load());
+  const own = flagsOf(command.definition);
   const parsed = read(own);
   const variant = clusterVariantOf(command);
   if (variant === undefined || Object.keys(parsed.values).every((flag) => flag in own)) return parsed;
-  return read({ ...flagsOf(variant.load()), ...own });
+  return read({ ...flagsOf(variant.definition), ...own });
 }
 
 function flagsOf(command: Command | NamedCommand): ParseArgsOptionsConfig {

@@ -74,8 +74,7 @@ function withArguments(
 }
 
 /** Telling a flag's value from a name needs the list's flags. */
-function namesNoObject(list: TreeCommand, args: readonly string[]): boolean {
-  const definition = list.load();
+function namesNoObject({ definition }: TreeCommand, args: readonly string[]): boolean {
   if ("run" in definition) return false;
   if (wordsOf(args).length === 0) return true;
   const { flags, positional } = fieldsOf(definition);

@@ -58,7 +58,7 @@ export function unknownCommandText(words: readonly string[]): string {
   if (wrong === undefined) return `pictl ${group} needs a verb. Choose one of: ${choices.join(", ")}`;
   const typed = words.slice(0, depth + 2);
   const closest = closestCommands(typed, wrong).map(
-    (command) => [`pictl ${command.name}`, command.load().summary] as const,
+    (command) => [`pictl ${command.name}`, command.definition.summary] as const,
   );
   // As in `get nods`, where the verb comes first.
   const isVerbFirst = group === "" && [...synonyms].flat().includes(wrong);
@@ -102,7 +102,7 @@ function fit(word: string, command: TreeCommand): number {
   };
   const procedures = allCommands.flatMap(({ name, procedure }) => (name === command.name && procedure) || []);
   if (isIn([command.name, ...procedures].join(" "))) return 3;
-  return word.length > 2 && isIn(command.load().summary) ? 1 : 0;
+  return word.length > 2 && isIn(command.definition.summary) ? 1 : 0;
 }
 
 function meaningsOf(typed: string): readonly string[] {

@@ -1,9 +1,9 @@
-import { cli } from "@pi-controller/catalog/pictl";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { describe, expect, it } from "vitest";
 import { builtInCommands } from "../built-in.ts";
-import { indexedProcedures } from "../command-index.ts";
+import { commands, placeOf } from "../commands.ts";
 import { complete } from "../completion/complete.ts";
+import { features } from "../features.ts";
 import { run } from "../run.ts";
 import { findCommand } from "./find-command.ts";
 import { outline } from "./outline.ts";
@@ -28,20 +28,17 @@ describe("the tree of commands", () => {
   });
 
   it("has every noun and hidden command that a feature declares", () => {
-    const missing = Object.values(cli).flatMap((load) => {
-      const { hidden = [], nouns = {} } = load();
+    const missing = features.flatMap(({ hidden = [], nouns = {} }) => {
       return [
         ...hidden.filter((name) => !allCommands.some((each) => each.name === name && each.isHidden)),
-        ...Object.keys(nouns).filter(
-          (noun) => !indexedProcedures.some(({ name }) => name.startsWith(`${noun}.`)),
-        ),
+        ...Object.keys(nouns).filter((noun) => !commands.some(({ name }) => name.startsWith(`${noun}.`))),
       ];
     });
     expect(missing).toEqual([]);
   });
 
   it.each([
-    ["generated", indexedProcedures.map(({ place }) => place)],
+    ["generated", commands.map(({ name }) => placeOf(name))],
     ["hand-written", builtInCommands],
   ])("has no two %s commands in the same place", (_kind, places) => {
     const keys = places.map(

@@ -1,19 +1,19 @@
 // All commands by their names.
 import { builtInCommands, type NamedCommand } from "../built-in.ts";
-import { indexedProcedures, type Place } from "../command-index.ts";
-import { type Command, commandOf } from "../commands.ts";
+import { type Command, commands, type Place, placeOf } from "../commands.ts";
 
 export interface TreeCommand extends Place {
   /** The name of the procedure that it is generated from. */
   readonly procedure?: string;
-  load(): Command | NamedCommand;
+  readonly definition: Command | NamedCommand;
 }
 
 /** Hand-written commands come first, so that a search finds them and not the generated ones that they replace. */
 export const allCommands: readonly TreeCommand[] = [
-  ...builtInCommands,
-  ...indexedProcedures.map((each) => ({ ...each.place, procedure: each.name, load: () => commandOf(each) })),
+  ...builtInCommands.map((definition) => ({ ...definition, definition })),
+  ...commands.map((definition) => ({ ...placeOf(definition.name), procedure: definition.name, definition })),
 ];
+const commandsByName = Map.groupBy(allCommands, ({ name }) => name);
 
 /** The commands that help and completion list, sorted by name. */
 export const shownCommands: readonly TreeCommand[] = allCommands
@@ -22,7 +22,7 @@ export const shownCommands: readonly TreeCommand[] = allCommands
 
 /** If both kinds of apps have the name, this is the command for Compose apps. */
 export function commandNamed(name: string): TreeCommand | undefined {
-  const named = allCommands.filter((command) => command.name === name);
+  const named = commandsByName.get(name) ?? [];
   return named.find(({ isForClusterApps }) => !isForClusterApps) ?? named[0];
 }
 

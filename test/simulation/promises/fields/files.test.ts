@@ -109,8 +109,7 @@ async function postedBy(argv: readonly string[]): Promise<unknown> {
 }
 
 it("tries every file of every hand-written command", () => {
-  const untried = builtInCommands.flatMap((command) => {
-    const { flags, name, usage = "" } = command.load();
+  const untried = builtInCommands.flatMap(({ flags, name, usage = "" }) => {
     const withFile = Object.entries(flags).filter(([, { help, value }]) =>
       `${value} ${help}`.includes("FILE"),
     );

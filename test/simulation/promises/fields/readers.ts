@@ -69,7 +69,7 @@ export async function firstRequestOf(argv: readonly string[], stdin?: Uint8Array
     },
   } as unknown as Mesh;
   const found = findCommand(argv);
-  const command = found?.command.load() as CustomCommand | undefined;
+  const command = found?.command.definition as CustomCommand | undefined;
   const { terminal } = testTerminal(stdin && { isInteractive: false, readInput: async () => stdin });
   const env = { A: "1", B: "2", PICTL_PASSWORD: "correct horse battery", XDG_CONFIG_HOME: "/nonexistent" };
   await command

@@ -145,7 +145,7 @@ describe.skipIf(skipWithout(capabilities.machines))("nodes on a network", () => 
     );
     const id = items.find(({ name }) => name === one.name)?.id ?? "";
     const preview = await asking(two)<FirewallPreview>("POST", `nodes/${id}/firewall/preview`, {});
-    expect(preview.closes).toContainEqual({ protocol: "tcp", port: OTHER_PORT, program: "node" });
+    expect(preview.closes).toContainEqual({ protocol: "tcp", port: OTHER_PORT, program: "node-MainThread" });
     await expectOpen(one, OTHER_PORT);
 
     // Nobody confirms. One has lost its peer and its root helper meanwhile, the other one its power.

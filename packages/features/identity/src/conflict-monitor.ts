@@ -63,6 +63,12 @@ export class IdentityConflictMonitor implements Service {
     return this.#isContested;
   }
 
+  /** The run of this machine that an admin has dismissed. It is an earlier one if the machine has restarted during the conflict. */
+  dismissedRun(): string | undefined {
+    const { duplicates, run } = this.#components;
+    return duplicates.dismissalsOf(run.node).find((dismissal) => this.#runs.has(dismissal.run))?.run;
+  }
+
   /** The file must be loaded by now. */
   async start(): Promise<void> {
     const { contestFile, duplicates, onSettled, run } = this.#components;
@@ -89,7 +95,7 @@ export class IdentityConflictMonitor implements Service {
   /** Checks an unverified claim that a machine at these URLs has this node's identity. */
   async meet(urls: readonly string[]): Promise<void> {
     // One at a time, because anybody on the network can make this claim.
-    if (this.#isMeeting) return;
+    if (this.#isMeeting || this.#isSettled) return;
     this.#isMeeting = true;
     try {
       for (const url of urls) await this.#meetAt(url);
@@ -137,7 +143,7 @@ export class IdentityConflictMonitor implements Service {
     const { duplicates, run } = this.#components;
     if (this.#isSettled) return;
     const dismissals = duplicates.dismissalsOf(run.node);
-    if (dismissals.some((dismissal) => this.#runs.has(dismissal.run))) {
+    if (this.dismissedRun() !== undefined) {
       this.#isSettled = true;
       this.#giveUpIdentity();
       return;

@@ -79,7 +79,8 @@ export function createIdentity(
         throw new MeshError("UNAUTHENTICATED", "The request is not signed with this node's key");
       }
       return {
-        sign: run.answer(question.challenge),
+        // Under another run id, the kept machine would take this one for a new copy.
+        sign: run.answer(question.challenge, conflictMonitor.dismissedRun()),
         dismissals: duplicates.dismissalsOf(options.self).slice(-MAX_DISMISSALS),
       };
     },

@@ -8,8 +8,11 @@ export interface OwnRun {
   readonly node: NodeId;
   /** Creates a signed question for another machine with the same identity. */
   ask(challenge: string): SignOfLifeQuestion;
-  /** @param challenge 64 hexadecimal digits, from the caller */
-  answer(challenge: string): SignOfLife;
+  /**
+   * @param challenge 64 hexadecimal digits, from the caller
+   * @param run an earlier run of this machine to answer as
+   */
+  answer(challenge: string, run?: string): SignOfLife;
 }
 
 /**
@@ -26,6 +29,6 @@ export function ownRun(
     id,
     node,
     ask: (challenge) => makeQuestion(signer, challenge),
-    answer: (challenge) => makeSign(signer, { node, challenge, machine: { run: id, ...describe() } }),
+    answer: (challenge, run = id) => makeSign(signer, { node, challenge, machine: { run, ...describe() } }),
   };
 }

@@ -170,3 +170,17 @@ it("makes new copies although the size of an earlier one cannot be read", async 
   await expect(sync([backup("2"), backup("1")], { faults })).rejects.toThrow("Access denied");
   expect(record.copies).toEqual(["1", "2"]);
 });
+
+it("removes a copy from a bucket again if an earlier removal has only hidden it", async () => {
+  record = { ...record, kind: "s3" };
+  await sync([backup(FIRST), backup(SECOND)]);
+  const hide = async (name: string) => {
+    rmSync(join(usb, name));
+    throw new MeshError("UNAVAILABLE", "The connection was lost");
+  };
+  const later = [backup(SECOND), backup(THIRD)];
+  await expect(sync(later, { faults: { remove: hide } })).rejects.toThrow("connection was lost");
+  const removed: string[] = [];
+  await sync(later, { faults: { remove: async (name) => void removed.push(name) } });
+  expect(removed).toEqual([fileOf(FIRST)]);
+});

@@ -85,9 +85,10 @@ export class TargetSync {
     const { kind, lost } = this.#record;
     const expectedBytes = new Map(wantedCopies(this.#wanted).map(({ file, id }) => [id, file.bytes]));
     const lostBefore = lost === undefined ? [] : fromStored(lost);
-    const found: Copy[] = [];
+    // A removal that failed halfway leaves a file hidden in a bucket, with its versions still to delete.
+    const found = kind === "s3" ? obsoleteCopies(this.#present, this.#wanted) : [];
     const failures: unknown[] = [];
-    for (const copy of [...this.#present, ...without(lostBefore, this.#present)]) {
+    for (const copy of [...without(this.#present, found), ...without(lostBefore, this.#present)]) {
       try {
         const bytes = await target.sizeOf(nameOf(copy));
         if (bytes !== undefined && bytes === (expectedBytes.get(copy.id) ?? bytes)) found.push(copy);

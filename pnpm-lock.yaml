@@ -11,7 +11,7 @@ patchedDependencies:
   '@homebridge/ciao@1.4.2': 1a6b18795b2cf16deab4bf9929b8cb512bb2dd0dd7d2f9d57e4d95f1acac06f0
   '@kubernetes/client-node@2.0.3': c7fbd193a6eedd099eda7d7604b4a670ef7b2c8d10545b2c27e25d3bacffc1a9
   '@libp2p/circuit-relay-v2@4.2.22': e69debee6439fcb938b7a969de004618949e4b8545c3de9239c74ebbbc1ba8a0
-  '@libp2p/gossipsub@17.2.9': 47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d
+  '@libp2p/gossipsub@17.2.9': 0653793c6cc9c9e9e72b86a94b5b6fa9c22cc7c0ec6afe75985c89b5f2d1e432
   '@libp2p/mdns@12.0.44': b0f035e45734685f53a0f32ffe9777bb6ae9edb716c6948e7ed29546d8a179d5
   '@libp2p/peer-store@12.0.39': 599506375020828c2394b68a07789e0e5130dabde482e96a23077d4e18619997
   retimeable-signal@1.0.1: 1c662aafb1f899e681c7bea2f7fa5fdbc956b20f6203e88d6ddaf9d5e15ad60d
@@ -603,7 +603,7 @@ importers:
         version: 5.2.2
       '@libp2p/gossipsub':
         specifier: 17.2.9
-        version: 17.2.9(patch_hash=47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d)
+        version: 17.2.9(patch_hash=0653793c6cc9c9e9e72b86a94b5b6fa9c22cc7c0ec6afe75985c89b5f2d1e432)
       '@libp2p/identify':
         specifier: 4.1.23
         version: 4.1.23
@@ -2303,7 +2303,7 @@ importers:
         version: 5.2.2
       '@libp2p/gossipsub':
         specifier: 17.2.9
-        version: 17.2.9(patch_hash=47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d)
+        version: 17.2.9(patch_hash=0653793c6cc9c9e9e72b86a94b5b6fa9c22cc7c0ec6afe75985c89b5f2d1e432)
       '@libp2p/identify':
         specifier: 4.1.23
         version: 4.1.23
@@ -6914,7 +6914,7 @@ snapshots:
       uint8arraylist: 3.0.2
       uint8arrays: 6.1.1
 
-  '@libp2p/gossipsub@17.2.9(patch_hash=47d8c7c696cde1fbc554032064cf4c45f523747bea3815347d3102a0cedb578d)':
+  '@libp2p/gossipsub@17.2.9(patch_hash=0653793c6cc9c9e9e72b86a94b5b6fa9c22cc7c0ec6afe75985c89b5f2d1e432)':
     dependencies:
       '@libp2p/crypto': 5.2.2
       '@libp2p/interface': 3.5.0

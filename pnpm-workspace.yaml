@@ -54,7 +54,7 @@ patchedDependencies:
   # Lets a timer be reset more than once. As published, a relay drops a reservation that has just been renewed.
   retimeable-signal@1.0.1: patches/retimeable-signal@1.0.1.patch
   # Replaces a stream that closed while it was being opened, as when two peers dial each other at once. As published, it keeps that
-  # stream, and never sends to the peer again.
+  # stream, and never sends to the peer again. Also declares `removePeer`, for a peer that only a relay still reaches.
   "@libp2p/gossipsub@17.2.9": patches/@libp2p__gossipsub@17.2.9.patch
   # The cipher of @libp2p/pnet. Keeps each stream's state out of the WebAssembly memory, which then never grows. As published, about
   # 5,000 connections or a few large writes exhaust that memory, and all connections fail from then on.

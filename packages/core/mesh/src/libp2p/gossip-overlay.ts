@@ -1,5 +1,4 @@
-import type { GossipSub } from "@libp2p/gossipsub";
-import type { Connection, IdentifyResult, PeerId, Stream } from "@libp2p/interface";
+import type { Connection, IdentifyResult, Stream } from "@libp2p/interface";
 import type { Clock, Logger } from "@pi-controller/runtime";
 import type { AddressBook } from "../address-book.ts";
 import type { Node } from "./create-node.ts";
@@ -15,9 +14,6 @@ interface Components {
   readonly logger: Logger;
   readonly node: Node;
 }
-
-/** gossipsub leaves this method out of its interface. */
-type Router = GossipSub & { removePeer(peer: PeerId): void };
 
 type Link = Pick<PeerLink, "connection" | "open" | "peer">;
 
@@ -42,7 +38,7 @@ export class GossipOverlay {
 
   /** Ends gossip with a peer whose last direct connection has closed. libp2p reports no disconnection while a circuit remains. */
   leave({ connection }: Link): void {
-    (this.#components.node.services.gossipsub as Router | undefined)?.removePeer(connection.remotePeer);
+    this.#components.node.services.gossipsub?.removePeer(connection.remotePeer);
   }
 
   /** Restarts gossip with a peer that is still connected but has lost its stream. gossipsub never does so itself. */

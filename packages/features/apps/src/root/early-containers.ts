@@ -23,7 +23,7 @@ export async function createContainers(access: RootAccess, installation: Install
   const { app } = installation;
   const { gate } = placesOf(app);
   if ((await readMode(access, app))?.mode !== "held")
-    throw new MeshError("FAILED_PRECONDITION", `App ${app} must be held or stopped first`);
+    throw new MeshError("FAILED_PRECONDITION", `App ${app} must be held first`);
   // After an interruption, a container may lack the secrets that Compose copies into it.
   await takeDown(access, app);
   // Docker refuses to create a container whose mount is missing. The mode stays, so neither the peer nor a boot starts the app.

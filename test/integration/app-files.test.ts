@@ -262,7 +262,7 @@ describe.skipIf(skipWithout(capabilities.newestPrograms))("an app's files", { ti
 
   it.each([
     ["   ports: []", "line 4 is not valid YAML"],
-    ["\tports: []", "line 4 is indented with a tab"],
+    ["\tports: []", "line 4 has a tab"],
     ["    image: b", "line 4: services.web.image appears twice"],
     ["    prots: []", "line 4: Compose has no setting prots in services.web. Did you mean “ports”?"],
     [

@@ -39,7 +39,7 @@ export class DmaBoard implements Disposable {
     return ((this.#word(AT.pulls) >>> (2 * line)) & 3) === PULLS.up ? "pulled up" : "pulled down";
   }
 
-  /** What DMA has done to a line's latch, whether or not the line is an output. */
+  /** The pulses that DMA has written to a line's output latch. They are counted even while the line is an input. */
   pulses(line: number): { readonly count: number; readonly periodUs: number; readonly highUs: number } {
     const words = new Uint32Array(3);
     readSync(this.#descriptor, words, 0, words.byteLength, AT.pulses + line * PULSE_BYTES);

@@ -245,7 +245,7 @@ describe.skipIf(skipWithout(capabilities.pigpiod))("PWM by pigpio's addon", () =
     expect(board.state(5)).toBe("low");
   });
 
-  it("stops the DMA of a killed program, and drives its safe level, when it runs without input", async () => {
+  it("a clean-up run stops the DMA of a killed program, and leaves the pin safe", async () => {
     const peer = await startPeer("unguarded");
     peer.kill("SIGSTOP");
     process.kill(programId(), "SIGKILL");

@@ -89,7 +89,7 @@ export class Announcer {
   #announcementOf(topic: MdnsTopic): Announcement | undefined {
     const { local } = this.#link;
     const announcement = topic.announced?.(local);
-    // A link answers with its own IPv4 address. Without that one, it would deny that the host has any.
+    // ciao answers only with this link's IPv4 address. If the host name lacks that address, ciao would reply that it has none.
     const isElsewhere =
       local.family === "IPv4" && announcement?.host?.addresses.includes(local.address) === false;
     return isElsewhere ? undefined : announcement;

@@ -61,7 +61,7 @@ function fakeTimers(): void {
   });
 }
 
-it("lets a reservation lapse, and keeps the circuit that used it", async () => {
+it("a circuit stays open after its relay reservation has expired", async () => {
   fakeTimers();
   const { reserve, dial, passTime } = await startChain();
   await reserve();

@@ -226,7 +226,7 @@ describe("libp2pNetwork with unknown peers", () => {
     expect(outcome).toBe("unreachable");
   });
 
-  it("sends only its nonce, and closes the connection, if the dialler lacks the key", async () => {
+  it("disconnects a dialler without the network key, having sent it only a nonce", async () => {
     const home = await startHome({ networkKey });
     const plain = await openSocket(home.victim);
     plain.socket.write("\x13/multistream/1.0.0\n\x07/noise\n");

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { TrustStore } from "../statements/trust-store.ts";
 import { temporaryDirectory, testMesh } from "../testing/mesh.ts";
 
-it("a stored mesh secret does not count as damage, and stays for going back", async () => {
+it("an older release's mesh secret stays in the database, so that a downgrade works", async () => {
   const [mesh, directory] = [await testMesh(), temporaryDirectory()];
   onTestFinished(() => {
     mesh.dispose();

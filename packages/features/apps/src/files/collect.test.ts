@@ -25,7 +25,7 @@ const mounting = (...volumes: string[]) => ({
 const LARGE = "x".repeat(MAX_APP_FILE_BYTES + 1);
 
 describe("collectFiles", () => {
-  it("names the links in a mounted folder that leave all mounts, and sends only the others", async () => {
+  it("skips and reports a symbolic link that does not lead into a mounted folder", async () => {
     const folder = folderWith({
       ...mounting("./enabled:/e", "./available:/a"),
       "enabled/a": "",

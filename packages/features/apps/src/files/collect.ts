@@ -43,7 +43,7 @@ const OVERRIDE_NAMES = ["compose", "docker-compose"].flatMap((stem) => [
   `${stem}.override.yaml`,
 ]);
 const TOTAL_LIMIT = `an app's files are limited to ${MAX_APP_FILES} files and ${MAX_APP_BYTES / 1_024} KiB`;
-/** What a mounted folder loses on its way to the node. */
+/** The warnings about parts of a mounted folder that are not uploaded. Each is followed by their paths. */
 const LOSSES = {
   empty: "Empty folders are not sent. Put a file into",
   link: "Links that are broken or lead out of the mounted folders are not sent. Put the file itself at",

@@ -19,7 +19,12 @@ import { reservationsCollection, reservationsIn, stopsCollection } from "./colle
 import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { KnownStops, type KnownStopsComponents } from "./mesh/known-stops.ts";
-import { clearedStopsProcedure, ownerProcedures, pinStatesProcedure } from "./mesh/owner-procedures.ts";
+import {
+  clearedStopsProcedure,
+  ownerProcedures,
+  pinStatesProcedure,
+  repeatedStopProcedure,
+} from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
 import type { ReservationNames } from "./mesh/reservation-names.ts";
 import { type StopCheck, stopCheck } from "./mesh/stop-check.ts";
@@ -159,6 +164,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     },
     procedures: [
       clearedStopsProcedure(settings),
+      repeatedStopProcedure(settings, () => pins.ownerToStop()),
       ...ownerProcedures(
         () => pins.owner(),
         () => pins.ownerToStop(),

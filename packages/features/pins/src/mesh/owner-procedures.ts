@@ -145,6 +145,23 @@ export function clearedStopsProcedure(agreed: Pick<AgreedSettings, "takeCleared"
   });
 }
 
+/** Repeats a mesh-wide stop that the node has not confirmed. Unlike a first request, it does nothing once the stop is cleared. */
+export const repeatStop = {
+  ...ofOwner("repeat-stop", { stop: emergencyStopSchema }, z.null()),
+  isUrgent: true,
+} as const;
+
+export function repeatedStopProcedure(
+  agreed: Pick<AgreedSettings, "hasCleared">,
+  ownerToStop: () => Promise<Pick<PinOwner, "stop">>,
+): Implementation {
+  return implement(repeatStop, async ({ stop }, context) => {
+    const owner = await ownerToStop();
+    if (!agreed.hasCleared(stop)) await owner.stop({ reason: stop.reason }, context, stop);
+    return null;
+  });
+}
+
 /**
  * @param owner resolves once this node's owner accepts requests
  * @param ownerToStop resolves once it accepts emergency stops

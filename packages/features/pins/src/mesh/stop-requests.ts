@@ -1,7 +1,7 @@
 import { hash, randomUUID } from "node:crypto";
 import { DEVICE_HOLDER, type EmergencyStop, type ReservationRecord } from "@pi-controller/hardware/schemas";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { errorCode, unlessLate } from "@pi-controller/runtime";
+import { errorCode, sleep, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { reservationsIn } from "../collections.ts";
 import type { StopList, StopRequest, UnprotectedDevice } from "../contract/schemas/safety.ts";
@@ -10,17 +10,11 @@ import { standInFor } from "../ledger/stop-limit.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { withTimeout } from "./call-context.ts";
 import { KnownStops, type KnownStopsComponents } from "./known-stops.ts";
-import { pinOwner, takeClearedStops } from "./owner-procedures.ts";
+import { pinOwner, repeatStop, takeClearedStops } from "./owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 import { type StopResponse, withOutcome } from "./stop-outcome.ts";
 
 type Components = KnownStopsComponents & Pick<GpioUseCaseComponents, "clock" | "events" | "nodes" | "now">;
-
-interface MeshStop {
-  readonly node: NodeId;
-  readonly request: StopRequest;
-  readonly ofMesh: EmergencyStop;
-}
 
 /** A node that has not confirmed by then is told again, and also learns of the stop from the mesh document. */
 const CONFIRMED_WITHIN_MS = 2_000;
@@ -63,7 +57,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     const responded = await responses;
     const later = { ...context, signal: undefined, timeoutMs: confirmationWaitMs(others.length) };
     for (const { node } of responded.filter((each) => !each.isConfirmed && each.node !== self))
-      void tellAgain(components, known, { node, request, ofMesh: record }, later);
+      void tellAgain(components, known, { node, stop: record }, later);
     return withOutcome(list(context), responded);
   }
 
@@ -143,7 +137,7 @@ function untilConfirmed(context: CallContext, nodeCount: number): CallContext {
 /** Passes a mesh-wide stop to one node. Never rejects. */
 async function tell(
   { logger, nodes, procedures }: Components,
-  input: MeshStop,
+  input: { readonly node: NodeId; readonly request: StopRequest; readonly ofMesh: EmergencyStop },
   context: CallContext,
 ): Promise<StopResponse> {
   const { node } = input;
@@ -162,20 +156,22 @@ async function tell(
  * could deliver the stop long after it was cleared. Never rejects.
  */
 async function tellAgain(
-  { logger, procedures }: Components,
+  { clock, logger, procedures }: Components,
   known: KnownStops,
-  input: MeshStop,
+  input: { readonly node: NodeId; readonly stop: EmergencyStop },
   context: CallContext,
 ): Promise<void> {
-  const isActive = () => known.ofMesh().some(({ id }) => id === input.ofMesh.id);
+  const isActive = () => known.ofMesh().some(({ id }) => id === input.stop.id);
   for (let count = 0; count < MAX_REPEATS && isActive(); count++) {
     try {
-      await procedures.call(pinOwner.stop, input, context);
+      await procedures.call(repeatStop, input, context);
       return;
     } catch (error) {
       logger.debug({ error, node: input.node }, "Could not repeat a mesh-wide emergency stop");
       const code = errorCode(error);
-      if (code !== "DEADLINE_EXCEEDED" && code !== "UNAVAILABLE") return;
+      // This error can come at once, which would use up the repeats.
+      if (code === "UNAVAILABLE") await sleep(clock, context.timeoutMs);
+      else if (code !== "DEADLINE_EXCEEDED") return;
     }
   }
 }

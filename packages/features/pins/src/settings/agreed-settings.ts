@@ -5,7 +5,7 @@ import { signRecord } from "@pi-controller/feature/signing";
 import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import type { CallContext, Requester } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import {
   type Clock,
   Emitter,
@@ -28,10 +28,11 @@ import type { Seal } from "../owner/records/sealing.ts";
 import { EnforcedSettings } from "./enforced-settings.ts";
 import { lowerLimit, stricterPolicy, stricterQuota } from "./restrictions.ts";
 import {
-  accessTo,
   type Change,
   type ClearedStops,
+  clears,
   isCleared,
+  maySet,
   POLICY,
   plainStop,
   plainValue,
@@ -164,6 +165,11 @@ export class AgreedSettings implements Service {
     return this.#all().flatMap((setting) =>
       setting.kind === "stop" && setting.stop.clearedBy === undefined ? [plainStop(setting.stop)] : [],
     );
+  }
+
+  /** Whether this stop, or a later one with its id, has been cleared. */
+  hasCleared(stop: EmergencyStop): boolean {
+    return clears(this.#read(stopKey(stop.id)), stop);
   }
 
   /**
@@ -348,7 +354,7 @@ export class AgreedSettings implements Service {
         .filter(({ id, signature, witness }) => {
           return signature === null && witness === null && !changes.some((change) => change.id === id);
         })
-        .filter((setting) => this.#refusal(setting, author.requester) === undefined);
+        .filter((setting) => maySet(author.requester, setting));
       for (const setting of unsigned) settings.push(await this.#signed(setting, setting.version + 1, author));
     }
     return settings;
@@ -469,11 +475,6 @@ export class AgreedSettings implements Service {
     )
       return true;
     return (await this.records.problemOf(setting)) === undefined;
-  }
-
-  #refusal(setting: Setting, requester: Requester): string | undefined {
-    const read = readSetting(setting);
-    return read === undefined ? "it is malformed" : requester.refusal(accessTo(read));
   }
 
   #read(id: string): ReadSetting | undefined {

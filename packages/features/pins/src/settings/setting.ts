@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { type EmergencyStop, emergencyStopSchema } from "@pi-controller/hardware/schemas";
+import type { Requester } from "@pi-controller/procedures";
 import { type Access, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -77,6 +78,11 @@ export function accessTo(setting: ReadSetting): Access {
   return { verb: setting.stop.clearedBy === undefined ? "create" : "delete", resource: "gpio-stops" };
 }
 
+export function maySet(requester: Requester, setting: Setting): boolean {
+  const read = readSetting(setting);
+  return read !== undefined && requester.refusal(accessTo(read)) === undefined;
+}
+
 /** The signed digest, which covers exactly this value and version. @returns SHA-256 as 64 hexadecimal digits */
 export function settingDigest({ id, version, value }: Pick<Setting, "id" | "version" | "value">): string {
   const signed = canonicalJson({ kind: "gpio setting", id, version, value });
@@ -140,6 +146,11 @@ export function isCleared(value: object | null): value is StopSetting {
 /** A later stop with the same id gets a higher version, so it wins wherever the earlier one is still known. */
 export function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
   return Date.parse(since);
+}
+
+/** @param known the setting under the stop's key */
+export function clears(known: ReadSetting | undefined, stop: EmergencyStop): boolean {
+  return known?.kind === "stop" && isCleared(known.stop) && versionOfStop(known.stop) >= versionOfStop(stop);
 }
 
 /** A setting before it is signed. */

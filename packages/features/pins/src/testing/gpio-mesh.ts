@@ -24,7 +24,12 @@ import {
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
-import { clearedStopsProcedure, ownerProcedures, pinStatesProcedure } from "../mesh/owner-procedures.ts";
+import {
+  clearedStopsProcedure,
+  ownerProcedures,
+  pinStatesProcedure,
+  repeatedStopProcedure,
+} from "../mesh/owner-procedures.ts";
 import type { GpioEvents, PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";
@@ -317,6 +322,7 @@ export class GpioMesh {
     const gpio = gpioUseCases(components);
     procedures.add([
       clearedStopsProcedure(settings),
+      repeatedStopProcedure(settings, async () => owner),
       ...ownerProcedures(async () => owner),
       pinStatesProcedure({ clock, feed, owner: async () => owner }),
       ...pinProcedures(gpio),

@@ -13,7 +13,18 @@ it.each([
     const core = {
       documents: { mesh: { collection: () => new Map() } },
       membership: { member: () => ({ state }), isRemote: () => isRemote },
+      trust: { view: { revocations: new Map() } },
     };
     expect(hostNameCandidates(core as never, sampleNodeId(0)).knows(sampleNodeId(1))).toBe(isIgnored);
   },
 );
+
+it("ignores the claim of a revoked node that membership has forgotten", () => {
+  const revoked = sampleNodeId(1);
+  const core = {
+    documents: { mesh: { collection: () => new Map() } },
+    membership: { member: () => undefined },
+    trust: { view: { revocations: new Map([[revoked, {}]]) } },
+  };
+  expect(hostNameCandidates(core as never, sampleNodeId(0)).knows(revoked)).toBe(true);
+});

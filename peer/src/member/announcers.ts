@@ -51,7 +51,7 @@ export function createAnnouncers(
 
 /** The other members that could answer for the mesh's host name. Those at other sites cannot, even if their addresses fit. */
 export function hostNameCandidates(
-  { documents, membership }: AnnouncerComponents["core"],
+  { documents, membership, trust }: AnnouncerComponents["core"],
   self: NodeId,
 ): HostMesh {
   const stateOf = (node: NodeId) => membership.member(node)?.state ?? "unknown";
@@ -63,8 +63,12 @@ export function hostNameCandidates(
         .filter((node) => node !== self && ["alive", "suspect"].includes(stateOf(node)))
         .filter((node) => !membership.isRemote(node))
         .map((id) => ({ id, urls: announcements.get(id)?.apiUrls ?? [] })),
-    // A slow neighbour can seem remote. Once it is dead, its claim must not block the name until it expires.
-    knows: (node) => stateOf(node) === "dead" || (stateOf(node) !== "unknown" && !membership.isRemote(node)),
+    knows: (node) =>
+      // Membership forgets a revoked node, whose last claim would then pass for that of another mesh.
+      trust.view.revocations.has(node) ||
+      // A slow neighbour can seem remote. Once it is dead, its claim must not block the name until it expires.
+      stateOf(node) === "dead" ||
+      (stateOf(node) !== "unknown" && !membership.isRemote(node)),
     observe: (listener) => membership.observe(listener),
   };
 }

@@ -13,7 +13,7 @@ import {
 export interface HostMesh {
   /** The live members, excluding this peer. */
   readonly alive: () => readonly PageServer[];
-  /** Whether membership knows this peer's state, in which case its own announcements are ignored. */
+  /** Whether the mesh knows this peer's state, in which case its own announcements are ignored. */
   readonly knows: (peer: NodeId) => boolean;
   readonly observe: (listener: () => void) => Unsubscribe;
 }

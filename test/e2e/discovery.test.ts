@@ -71,7 +71,7 @@ describe.skipIf(skipWithout(capabilities.namespaces))("peers on one Ethernet wit
     const joinToken = await createJoinToken((path, init) => first.request(path, init), access);
     // It stays alone, and logs why.
     await waitFor("the log says that nobody answered", () =>
-      first.log.includes("No other peers found by mDNS"),
+      first.log.includes("No other members of this mesh found by mDNS"),
     );
     expect(first.log).toContain("--join");
     const others = await Promise.all(

@@ -32,7 +32,7 @@ interface Options {
   readonly tag: string;
 }
 
-/** A warning is logged if no peer is found within this time. */
+/** A warning is logged if no other member is found within this time. */
 const PATIENCE_MS = 15_000;
 const MAX_LOGGED_PEERS = 5_000;
 /** Anyone on the LAN can see the tag and forge peers. */
@@ -119,7 +119,7 @@ export function mdnsDiscovery({ clock, logger, mdns }: Components, { self, tag }
       { interfaces: mdns.status() },
       working.length === 0
         ? "mDNS does not work on any network interface, so other peers cannot be found automatically; specify one with --join"
-        : `No other peers found by mDNS within ${PATIENCE_MS / 1_000} s on ${interfaces}; if multicast is blocked (some Wi-Fi, VLANs, containers), specify a peer with --join`,
+        : `No other members of this mesh found by mDNS within ${PATIENCE_MS / 1_000} s on ${interfaces}; if multicast is blocked (some Wi-Fi, VLANs, containers), specify a peer with --join`,
     );
   }
 }

@@ -40,6 +40,14 @@ const LICENCE_FILES = [
   "deps/**/{LICENSE,COPYING}",
 ];
 
+/** For packages whose manifest names no licence. The patterns span the place where variants add clauses. */
+const LICENCE_PATTERNS = {
+  "BSD-2-Clause": /2\. Redistributions in binary form [^.]+\. THIS SOFTWARE IS PROVIDED/,
+  "BSD-3-Clause":
+    /the distribution\. 3\. Neither the name .+? written permission\. THIS SOFTWARE IS PROVIDED/,
+  MIT: /Permission is hereby granted, free of charge, .+? portions of the Software\. THE SOFTWARE IS PROVIDED/,
+} as const;
+
 /**
  * Lists Node.js and the npm packages in the program that is built in dist/.
  *
@@ -82,10 +90,10 @@ function componentsInUi(): Component[] {
     identifier?: string;
     text?: string;
   }[];
-  return list.map(({ identifier = "NOASSERTION", name, text = "", version }) => ({
+  return list.map(({ identifier, name, text = "", version }) => ({
     name,
     version,
-    licence: identifier,
+    licence: identifier ?? licenceIn(text),
     text: `${text}\n`,
   }));
 }
@@ -127,9 +135,15 @@ function readComponent(directory: string): Component {
   const texts = globSync(LICENCE_FILES, { cwd: directory })
     .sort()
     .map((file) => readFileSync(join(directory, file), "utf8"));
-  const licence = license ?? licenses?.map(({ type }) => type).join(" OR ") ?? "NOASSERTION";
+  const licence = license ?? licenses?.map(({ type }) => type).join(" OR ") ?? licenceIn(texts.join("\n"));
   if (licence.startsWith("LGPL-3")) texts.push(lgplNotice(name, version), readFileSync(GPL, "utf8"));
   return { name, version, licence, text: texts.join("\n") };
+}
+
+function licenceIn(text: string): string {
+  const words = text.replaceAll(/\s+/g, " ");
+  const found = Object.entries(LICENCE_PATTERNS).filter(([, pattern]) => pattern.test(words));
+  return found.map(([licence]) => licence).join(" AND ") || "NOASSERTION";
 }
 
 function lgplNotice(name: string, version: string): string {

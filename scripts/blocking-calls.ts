@@ -43,7 +43,7 @@ export const ALLOWED_CALLS: Readonly<Record<string, Readonly<Record<string, read
     "peer/src/machine/machine-time.ts": ["readFileSync"],
   },
   "Only while the peer starts or exits": {
-    "packages/core/runtime/src/compile-cache.ts": ["mkdirSync", "realpathSync"],
+    "packages/core/runtime/src/compile-cache.ts": ["mkdirSync", "readdirSync", "realpathSync", "rmSync"],
     "peer/src/log-output.ts": ["writeSync"],
     "peer/src/member/authentication.ts": ["readLimitedFileSync"],
     "peer/src/member/user-socket.ts": ["readFileSync"],

@@ -8,6 +8,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -69,4 +70,16 @@ it.runIf(isRoot)("does not follow a link to a directory of root's that another u
   chownSync(join(home, "peer"), 1_000, 1_000);
   symlinkSync("peer/cache", join(home, "link"));
   expect(usesCache(join(home, "link"))).toBe(false);
+});
+
+it("deletes only the caches of other Node versions that are older than a month", () => {
+  const kept = ["notes", `${process.version}-x64-1a2b3c4d-0`, "v24.2.0-x64-1a2b3c4d-0"];
+  const stale = "v24.1.0-x64-1a2b3c4d-0";
+  for (const name of [...kept, stale]) {
+    mkdirSync(join(home, name, "code"), { recursive: true });
+    if (!name.startsWith("v24.2.")) utimesSync(join(home, name), 0, 0);
+  }
+  usesCache(home);
+  expect(readdirSync(home)).toEqual(expect.arrayContaining(kept));
+  expect(readdirSync(home)).not.toContain(stale);
 });

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, realpathSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync } from "node:fs";
 // A named import would fail in an old Node, before the program can say which version it needs.
 import nodeModule from "node:module";
 import { basename, dirname, join, resolve } from "node:path";
@@ -6,6 +6,8 @@ import { basename, dirname, join, resolve } from "node:path";
 const STICKY = 0o1000;
 const GROUP_WRITES = 0o020;
 const OTHERS_WRITE = 0o002;
+/** Two versions of Node can be in use side by side, so a recently written cache stays. */
+const STALE_AFTER_MS = 30 * 86_400_000;
 
 /**
  * Turns on Node's compile cache for the modules that are imported afterwards, and creates its directory.
@@ -17,9 +19,20 @@ export function useCompileCache(directory: string): void {
   if (process.env["NODE_DISABLE_COMPILE_CACHE"] !== undefined) return;
   try {
     const path = safeDirectory(resolve(directory));
-    if ((statSync(path).mode & STICKY) === 0) nodeModule.enableCompileCache(path);
+    if ((statSync(path).mode & STICKY) !== 0) return;
+    nodeModule.enableCompileCache(path);
+    removeStaleCaches(path);
   } catch {
     // The directory is unsafe, or the disk is read-only or full.
+  }
+}
+
+/** Node makes a folder for each of its versions, and never removes one. */
+function removeStaleCaches(directory: string): void {
+  for (const name of readdirSync(directory)) {
+    if (!/^v\d+\.\d+\.\d+-/.test(name) || name.startsWith(`${process.version}-`)) continue;
+    const path = join(directory, name);
+    if (Date.now() - statSync(path).mtimeMs > STALE_AFTER_MS) rmSync(path, { recursive: true });
   }
 }
 

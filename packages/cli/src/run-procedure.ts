@@ -26,8 +26,10 @@ import { fieldsOf, type InputFields } from "./input/fields.ts";
 import { readInput } from "./input/read-input.ts";
 import type { Names } from "./input/read-value.ts";
 import { withSelector } from "./input/selector.ts";
+import { confirmOperating } from "./operating-devices.ts";
 import { report } from "./outcome/report.ts";
 import { localeOf } from "./output/locale.ts";
+import { warnOfRestart } from "./restarting-nodes.ts";
 import { watch } from "./watch.ts";
 
 const WITH_DEVICE_VALUES = [
@@ -177,13 +179,10 @@ async function confirmedInput({
     if (ids.length > 0) input["stops"] = ids.join(",");
   }
   if (procedure.name === "devices.set" && terminal.isInteractive && line.common.yes !== true) {
-    const { confirmOperating } = await import("./operating-devices.ts");
     if (!(await confirmOperating({ client: mesh, terminal }, input))) return undefined;
   }
-  if (procedure.name === "nodes.restart") {
-    const { warnOfRestart } = await import("./restarting-nodes.ts");
+  if (procedure.name === "nodes.restart")
     await warnOfRestart({ client: mesh, terminal }, String(input["id"]));
-  }
   return (await confirmation.confirm(input)) ? input : undefined;
 }
 

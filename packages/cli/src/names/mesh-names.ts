@@ -11,6 +11,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { MeshError, slugOf } from "@pi-controller/schema";
 import { findCatalog } from "../features.ts";
+import { deviceNameOf } from "./device-name.ts";
 
 /** Translates between the names that people use and the ids that the API takes. Each list is fetched once. */
 export class MeshNames implements NameLookup {
@@ -26,8 +27,7 @@ export class MeshNames implements NameLookup {
 
   async id(kind: string, text: string, node?: string): Promise<string> {
     // A valid name needs no request, and never stands for another device's display name.
-    if (kind === "device" && slugOf(text) !== text)
-      return (await import("./device-name.ts")).deviceNameOf(this.#client, text);
+    if (kind === "device" && slugOf(text) !== text) return deviceNameOf(this.#client, text);
     const { idPattern } = catalogOf(kind);
     if (idPattern === undefined) return text;
     const mayBeId = idPattern.test(text);

@@ -28,12 +28,10 @@ describe("the tree of commands", () => {
   });
 
   it("has every noun and hidden command that a feature declares", () => {
-    const missing = features.flatMap(({ hidden = [], nouns = {} }) => {
-      return [
-        ...hidden.filter((name) => !allCommands.some((each) => each.name === name && each.isHidden)),
-        ...Object.keys(nouns).filter((noun) => !commands.some(({ name }) => name.startsWith(`${noun}.`))),
-      ];
-    });
+    const missing = features.flatMap(({ hidden = [], nouns = {} }) => [
+      ...hidden.filter((name) => !allCommands.some((each) => each.name === name && each.isHidden)),
+      ...Object.keys(nouns).filter((noun) => !commands.some(({ name }) => name.startsWith(`${noun}.`))),
+    ]);
     expect(missing).toEqual([]);
   });
 

@@ -17,9 +17,9 @@ it("knows an ancestor across the edits of 31 other runs", () => {
   expect(hasSeen(afterRuns(first, 31), first)).toBe(true);
 });
 
-it("takes an ancestor that it has forgotten for a concurrent edit", () => {
+it("counts an ancestor as seen although it has forgotten its writer", () => {
   const first = edit(undefined, "a");
-  expect(hasSeen(afterRuns(first, 32), first)).toBe(false);
+  expect(hasSeen(afterRuns(first, 32), first)).toBe(true);
 });
 
 it("does not grow with the edits of one run", () => {

@@ -79,11 +79,11 @@ export {
 export { datedBy } from "./statements/dating.ts";
 export { trustIntroduction } from "./statements/introduction.ts";
 export { openAuthority, passwordKeyring, userByName, userByTypedName } from "./statements/keyring.ts";
+export { editOf, hasSeen } from "./statements/lineage.ts";
 export { exchangeWithMajority } from "./statements/majority-exchange.ts";
 export { memberGater } from "./statements/member-gater.ts";
 export { coversRules, type Merged, type PartEdit, ruleIntersection } from "./statements/merge.ts";
 export { networkKeyOf } from "./statements/network-key.ts";
-export { editOf, hasSeen } from "./statements/precedence.ts";
 export { redater } from "./statements/redater.ts";
 export { coSign, keyOf, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";

@@ -1,8 +1,7 @@
 // Merges the concurrent statements of a user or role, part by part. The design is in the README.
 import { isDeepStrictEqual } from "node:util";
 import type { Rule } from "@pi-controller/schema";
-import type { Lineage } from "./lineage-schema.ts";
-import { type Edit, editOf, hasSeen } from "./precedence.ts";
+import { type Edit, editOf, hasSeen, type StatementLineage } from "./lineage.ts";
 import type { StatementOf } from "./statements.ts";
 
 type User = StatementOf<"user">;
@@ -115,7 +114,7 @@ export function nextParts<S extends Mergeable>(
   draft: S,
   before: Pick<Merged<S>, "edits" | "statement"> | undefined,
   own: Edit,
-): Lineage["parts"] {
+): StatementLineage["parts"] {
   const entries = partsOf(draft).map(([name, part]) => {
     if (before === undefined || !isDeepStrictEqual(valueIn(draft, part), valueIn(before.statement, part)))
       return [
@@ -137,7 +136,7 @@ export function nextParts<S extends Mergeable>(
 }
 
 /**
- * See `Lineage.resetFactor`.
+ * See `StatementLineage.resetFactor`.
  *
  * @param factorVersion that of the user's present second factor, or 0
  */

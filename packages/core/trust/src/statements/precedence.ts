@@ -1,44 +1,7 @@
-import type { Lineage } from "./lineage-schema.ts";
+import { editOf, hasSeen } from "./lineage.ts";
 import type { SignedStatement } from "./signed-statement.ts";
 import { keyOf } from "./signed-statement.ts";
 import type { Envelope, Statement } from "./statements.ts";
-
-/** About 1 kB. The edits of earlier writers are covered by the floor. */
-const MAX_WRITERS = 32;
-
-/** Identifies one statement among those of its key. The writer is empty if it has no lineage. */
-export interface Edit {
-  readonly writer: string;
-  readonly version: number;
-}
-
-interface Versioned {
-  readonly version: number;
-  readonly lineage?: Lineage | undefined;
-}
-
-export function editOf({ lineage, version }: Versioned): Edit {
-  return { writer: lineage?.writer ?? "", version };
-}
-
-/** Whether a statement is that edit or builds on it. Without a lineage that is unknown, and assumed of all lower versions. */
-export function hasSeen({ lineage, version }: Versioned, edit: Edit): boolean {
-  if (edit.version >= version) return edit.version === version && edit.writer === (lineage?.writer ?? "");
-  if (lineage === undefined) return true;
-  return edit.version <= Math.max(lineage.floor, lineage.seen[edit.writer] ?? 0);
-}
-
-/** The lineage of an edit that replaces these statements. */
-export function nextLineage(replaced: readonly Versioned[], { version, writer }: Edit): Lineage {
-  const seen = new Map<string, number>();
-  for (const [each, last] of replaced.flatMap(({ lineage }) => Object.entries(lineage?.seen ?? {})))
-    seen.set(each, Math.max(last, seen.get(each) ?? 0));
-  const latest = [...seen.set(writer, version)].sort(([, one], [, other]) => other - one);
-  // A forgotten writer raises the floor, or its old statements could be replayed as concurrent ones.
-  const floors = replaced.map((each) => each.lineage?.floor ?? each.version);
-  const floor = Math.max(latest[MAX_WRITERS]?.[1] ?? 0, ...floors);
-  return { writer, seen: Object.fromEntries(latest.slice(0, MAX_WRITERS)), floor };
-}
 
 /**
  * Selects the statements to keep: the winner of each key, and after a user's or role's winner its rivals, which are the

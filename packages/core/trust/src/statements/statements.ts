@@ -13,7 +13,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { MESH_ID, TOKEN_ID } from "../crypto/tokens.ts";
-import { lineageSchema } from "./lineage-schema.ts";
+import { statementLineageSchema } from "./lineage.ts";
 import { theftFields } from "./theft-fields.ts";
 
 /** Bytes as base64url without padding (RFC 4648 section 5). */
@@ -44,7 +44,7 @@ const statement = <const Kind extends string, Shape extends z.ZodRawShape>(kind:
   });
 
 /** Missing from a mesh's founding statements, and from those that were signed before lineages existed. See the README. */
-const lineage = lineageSchema.optional();
+const lineage = statementLineageSchema.optional();
 
 export const genesisSchema = z.object({
   kind: z.literal("genesis"),

@@ -9,10 +9,9 @@ import {
 } from "@pi-controller/runtime";
 import { type AccessModel, MeshError } from "@pi-controller/schema";
 import { newTokenId } from "../crypto/index.ts";
-import type { Lineage } from "./lineage-schema.ts";
+import { type Edit, hasSeen, nextLineage, type StatementLineage } from "./lineage.ts";
 import { MajorityClock, type MajorityClockOptions } from "./majority-clock.ts";
 import { nextParts, nextResetFactor } from "./merge.ts";
-import { type Edit, hasSeen, nextLineage } from "./precedence.ts";
 import {
   keyOf,
   readEnvelope,
@@ -266,7 +265,7 @@ export class Trust {
     return this.#components.store.close();
   }
 
-  #lineageOf(statement: WithLineage, key: string): Lineage | undefined {
+  #lineageOf(statement: WithLineage, key: string): StatementLineage | undefined {
     const merged = this.#set.resolution.merged.get(key);
     const replaced = merged?.sources ?? [this.statement(key)?.statement ?? []].flat();
     const { version } = statement;

@@ -470,6 +470,9 @@ importers:
 
   packages/core/feature:
     dependencies:
+      '@pi-controller/database':
+        specifier: workspace:*
+        version: link:../database
       '@pi-controller/document':
         specifier: workspace:*
         version: link:../document

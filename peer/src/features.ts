@@ -24,7 +24,7 @@ export function createFeatures(member: Member): FeatureSet<MemberPorts> {
 
 /** @param features for those that collect something from all others; called only after the member is assembled */
 function createNamedFeatures(member: Member, features: () => readonly Feature[]) {
-  const { context, files, importDirectory, packages } = openShared(member);
+  const { context, files, importDirectory, ownEdits, packages } = openShared(member);
   const pins = createPins(member, context);
   const address = meshAddressFeature(context(manifests.meshAddress));
   const clusterFeatures = createClusterFeatures(member, context, {
@@ -77,7 +77,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   });
   return {
     files: {
-      earlyServices: [files],
+      earlyServices: [files, ownEdits],
       services: [packages],
       problems: member.state.problems(context(manifests.roster).nodes),
     },

@@ -11,7 +11,7 @@ import { manifest } from "@pi-controller/clusters/manifest";
 import { type K3sClient, type K3sFiles, k3sActions } from "@pi-controller/clusters/root";
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import { memoryState, TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryEdits, memoryState, TestSignatures } from "@pi-controller/feature/testing";
 import { type Host, hostActions } from "@pi-controller/hosts";
 import { SimulatedMachine } from "@pi-controller/hosts/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
@@ -245,6 +245,7 @@ export class PlayedMesh {
       operations: this.#operationsAt(node),
       network: this.#networkAt(node),
       signatures: users.forNode(),
+      ownEdits: new MemoryEdits(),
       trust: this.#trust,
       calls: this,
       events: {

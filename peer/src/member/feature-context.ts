@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { Gateway } from "@pi-controller/access";
 import type { Succession } from "@pi-controller/backups";
 import type { FeatureContext } from "@pi-controller/feature";
+import { EditDatabase } from "@pi-controller/feature/resources";
 import type { StateStore } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
 import { meshFileStore } from "@pi-controller/files";
@@ -18,7 +19,7 @@ import { isSimulated } from "../machine/board.ts";
 import type { OwnHost } from "../machine/host.ts";
 import { isReady } from "../network/is-ready.ts";
 import type { Ports } from "../stage.ts";
-import { FILES, IMPORT, PACKING } from "../storage/data-directory.ts";
+import { FILES, IMPORT, PACKING, RESOURCES } from "../storage/data-directory.ts";
 import type { FeatureParts } from "./core.ts";
 import type { Hardware } from "./hardware.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -78,6 +79,7 @@ export function openShared(member: Member) {
     },
     { path: join(config.dataDir, FILES), bootEpoch: member.node.bootEpoch },
   );
+  const ownEdits = new EditDatabase(component("documents"), join(config.dataDir, RESOURCES));
   const packages = new PackageSource({ importDirectory, directory: join(config.dataDir, PACKING) });
   const vaultOf = ({ vaultSubject }: Manifest) =>
     vaultSubject === undefined ? undefined : ownVault(member.privateKey, vaultSubject);
@@ -89,6 +91,7 @@ export function openShared(member: Member) {
     vault: vaultOf(manifest) as FeatureContext<Declared>["vault"],
     files,
     signatures: security.signatures,
+    ownEdits,
     confirm: (password, call) => security.confirm(password, call),
     host: host.host,
     rootClient: host.rootClient,
@@ -99,7 +102,7 @@ export function openShared(member: Member) {
     hostNames: () => security.ownHostNames(),
     isReady,
   });
-  return { context, files, importDirectory, packages };
+  return { context, files, importDirectory, ownEdits, packages };
 }
 
 /** Takes a deleted object's name out of all roles and token scopes, for the resources of its feature. */

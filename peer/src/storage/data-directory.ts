@@ -25,6 +25,8 @@ export const KEY_FILES = [IDENTITY, AUTHORITY_KEY, LEAF];
 export const FILES = "files";
 /** Digests of mesh-wide decisions whose signatures this node has verified. */
 export const ACCEPTED = "accepted-signatures";
+/** The edits of resources that this node has accepted, with their history. */
+export const RESOURCES = "resources.db";
 /** Files that users put there by hand. The peer does not own them. */
 export const IMPORT = "import";
 
@@ -107,6 +109,12 @@ const CORE_FILES: readonly StateFile[] = [
     backup: { omitted: "derived" },
     kind: "journal",
     ifLost: "user signatures are verified again",
+  },
+  {
+    name: RESOURCES,
+    backup: { omitted: "derived" },
+    kind: "database",
+    ifLost: "the settings are read from the mesh's shared data again, without their history",
   },
   { name: BEFORE_UPGRADE, backup: { omitted: "transient" }, kind: "directory", isLarge: true },
   { name: MIGRATION_JOURNAL, backup: { omitted: "transient" }, kind: "directory", isLarge: true },

@@ -38,6 +38,7 @@ import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
 import type { Handover } from "./recovery/handover.ts";
+import type { OwnEdits } from "./resources/own-edits.ts";
 import type { OwnedObject, SignedRecordSource, UserSignatures } from "./signatures.ts";
 import type { State, Vault } from "./state/index.ts";
 
@@ -190,6 +191,8 @@ export interface FeatureContext<Declared extends Manifest = Manifest> extends Me
   readonly files: FileStore;
 
   readonly signatures: UserSignatures;
+  /** For `ResourceStore`. */
+  readonly ownEdits: OwnEdits;
   /** Checks the calling user's password. @throws MeshError UNAUTHENTICATED */
   readonly confirm: (password: string, context: CallContext) => Promise<void>;
 

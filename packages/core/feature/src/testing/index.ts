@@ -1,3 +1,5 @@
+export { ForgedEdits } from "./forged-edits.ts";
+export { MemoryEdits } from "./memory-edits.ts";
 export { MemoryDisk, memoryState } from "./memory-state.ts";
 export { applyAll, type RequestOverrides, restoreRequest, savedBy } from "./recovery.ts";
 export { refusal } from "./refusal.ts";

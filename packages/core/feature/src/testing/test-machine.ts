@@ -25,6 +25,7 @@ export function machineContext<Declared extends Manifest>(
     vault,
     files: files ?? missing("files"),
     signatures: node.signatures,
+    ownEdits: node.ownEdits,
     async confirm(password) {
       if (password !== TEST_PASSWORD) throw new MeshError("UNAUTHENTICATED", "The password is wrong");
     },

@@ -6,6 +6,7 @@ import { MachineClock } from "@pi-controller/runtime/testing";
 import type { MeshLocation, MetricsSample, NodeId } from "@pi-controller/schema";
 import type { MeshContext } from "../index.ts";
 import type { UserSignatures } from "../signatures.ts";
+import { MemoryEdits } from "./memory-edits.ts";
 
 interface TestNodeComponents {
   readonly clock: Clock;
@@ -25,6 +26,7 @@ export class TestNode {
   readonly logger: Logger;
   readonly signatures: TestNodeComponents["signatures"];
   readonly replica: MemoryDocuments;
+  readonly ownEdits = new MemoryEdits();
   /** The test's own access to the replica, which also works while the node is down. */
   readonly documents: MeshContext["documents"];
   /** The calls from other nodes that it has audited. */
@@ -65,10 +67,12 @@ export class TestNode {
   /** Copies its documents and its data directory. @returns a function that restores the copy; call it while the node is down */
   copyCard(): () => void {
     const versions = this.replica.versions();
+    const { rows } = this.ownEdits;
     const copy = mkdtempSync(`${this.directory}-copy-`);
     cpSync(this.directory, copy, { recursive: true });
     return () => {
       this.replica.restore(versions);
+      this.ownEdits.rows = rows;
       rmSync(this.directory, { recursive: true });
       cpSync(copy, this.directory, { recursive: true });
     };

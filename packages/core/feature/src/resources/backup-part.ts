@@ -1,0 +1,88 @@
+import { isDeepStrictEqual } from "node:util";
+import { type Implementation, implement, procedure, withDryRun } from "@pi-controller/procedures";
+import type { NodeId } from "@pi-controller/schema";
+import * as z from "zod";
+import type { BackupPart, Difference, PartRestoreRequest } from "../backup.ts";
+import type { BackupOptions, Saved } from "./behaviour.ts";
+import { capitalized, type ResourceStore } from "./store.ts";
+
+type Store<Spec extends object> = ResourceStore<Spec, unknown>;
+
+/** A restore goes through a procedure, so that the gateway checks and audits each change. It has no route. */
+function restoreRequest<Spec extends object>({ kind }: Store<Spec>) {
+  return procedure({
+    name: `${kind.kind}.restore-saved`,
+    summary: `Restore a ${kind.noun} from a backup`,
+    input: z.object((kind.stored ?? kind.spec).shape),
+    output: z.null(),
+    right: kind.rights.save,
+  });
+}
+
+/** Saves the specs without their history, and restores each as an edit of the user. */
+export function backupOf<Spec extends object>(
+  store: Store<Spec>,
+  { isSaved = () => true, isSkipped, ...changes }: BackupOptions<Spec>,
+): { readonly part: BackupPart<Saved<Spec>>; readonly procedure: Implementation } {
+  const { key, kind, mapNodes, noun } = store.kind;
+  const request = restoreRequest(store);
+  const part: BackupPart<Saved<Spec>> = {
+    name: kind,
+    description: key.length === 0 ? `The ${noun}` : `${capitalized(noun)}s`,
+    schema: z.lazy(() => savedSchema(store, request.input)),
+    save() {
+      const resources = store
+        .all()
+        .filter(isSaved)
+        .map(({ spec }) => spec);
+      const nodeNames = new Map<NodeId, string>();
+      const note = (node: NodeId): NodeId => {
+        nodeNames.set(node, store.context.nodes.nameOf(node));
+        return node;
+      };
+      for (const spec of resources) mapNodes?.(spec, note);
+      return resources.length === 0 ? undefined : { resources, nodeNames: Object.fromEntries(nodeNames) };
+    },
+    compare({ nodeNames, resources }, restore) {
+      if (isSkipped?.(restore) === true) return { names: [], differences: [] };
+      const compared = resources.map((saved) => {
+        const name = store.kind.nameOf(saved);
+        const spec = mapNodes?.(saved, (node) => restore.successorOf(node, nodeNames[node]) ?? node) ?? saved;
+        return { name: Object.hasOwn(nodeNames, name) ? (nodeNames[name] as string) : name, spec };
+      });
+      const differences = compared.flatMap(({ name, spec }) => differenceOf(name, spec, restore) ?? []);
+      return { names: compared.map(({ name }) => name), differences };
+    },
+    ...changes,
+  };
+
+  function differenceOf(name: string, saved: Spec, restore: PartRestoreRequest): Difference | undefined {
+    const spec = store.behaviour.restorable?.(saved, restore) ?? saved;
+    const current = store.find(store.kind.nameOf(typeof spec === "string" ? saved : spec))?.spec;
+    if ([saved, spec].some((each) => isDeepStrictEqual(each, current))) return undefined;
+    const change = current === undefined ? "Add it again" : "Undo its changes";
+    if (typeof spec === "string") return { name, change, problem: spec };
+    return {
+      name,
+      change,
+      caveat: isDeepStrictEqual(saved, spec) ? undefined : ", without what no longer exists",
+      apply: () => restore.calls.call(request, { ...(spec as object) }, restore.context),
+    };
+  }
+
+  const save = implement(request, (spec, call) => store.save(spec as Spec, { ...call, isCarriedOver: true }));
+  return { part, procedure: withDryRun(save) };
+}
+
+function savedSchema<Spec extends object>(
+  { behaviour }: Store<Spec>,
+  spec: z.ZodType,
+): z.ZodType<Saved<Spec>> {
+  const current = z.object({
+    resources: z.array(spec),
+    nodeNames: z.record(z.string(), z.string()).default({}),
+  });
+  const translated = (saved: unknown): unknown =>
+    Object.hasOwn(Object(saved) as object, "resources") ? saved : behaviour.formerly?.backup?.(saved);
+  return z.preprocess(translated, current) as z.ZodType<Saved<Spec>>;
+}

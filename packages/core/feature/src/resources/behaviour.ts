@@ -1,0 +1,123 @@
+// What a feature tells the store about a kind, besides its declaration. Types only.
+import type { CallContext, Requester } from "@pi-controller/procedures";
+import type { BackupPart, PartRestoreRequest } from "../backup.ts";
+import type { FeatureContext } from "../index.ts";
+import type { RequiredRights } from "../signatures.ts";
+import type { FormerSource } from "./edit.ts";
+
+export type ResourceContext = Pick<
+  FeatureContext,
+  | "calls"
+  | "clock"
+  | "documents"
+  | "logger"
+  | "nodes"
+  | "now"
+  | "ownEdits"
+  | "random"
+  | "signatures"
+  | "trust"
+>;
+
+/** A resource as this node knows it. */
+export interface Stored<Spec> {
+  readonly id: string;
+  readonly name: string;
+  readonly spec: Spec;
+  /** Counts its changes. */
+  readonly revision: number;
+  /** Its entity tag. */
+  readonly revisionId: string;
+  readonly changedAt: string;
+  readonly changedBy: string;
+  /** Those of its main part. */
+  readonly version: number;
+  readonly signature: string;
+}
+
+export interface Change<Spec> {
+  readonly name: string;
+  readonly revision: number;
+  readonly before: Spec | undefined;
+  /** Undefined after a deletion. */
+  readonly after: Spec | undefined;
+}
+
+/** The fields whose concurrent edits both count. Each must be optional, or a map. */
+export interface Parts {
+  readonly fields?: readonly string[];
+  /** Each entry of these is a part. */
+  readonly maps?: readonly string[];
+}
+
+/** A field that names a resource of another kind. */
+export interface Reference {
+  readonly field: string;
+  readonly to: {
+    readonly kind: { readonly noun: string };
+    find(name: string): { readonly id: string } | undefined;
+    nameOfId(id: string): string;
+    /** @param users gives the resources that refer to an id, such as "the tablet hall" */
+    addReferrer(users: (id: string) => readonly string[]): void;
+  };
+}
+
+/** A kind's part of a backup. */
+export interface Saved<Spec> {
+  readonly resources: readonly Spec[];
+  /** The names of the nodes that they mention, by id. */
+  readonly nodeNames: Readonly<Record<string, string>>;
+}
+
+export interface BackupOptions<Spec> extends Partial<BackupPart<Saved<Spec>>> {
+  /** By default, a backup has every resource. */
+  isSaved?(this: void, resource: Stored<Spec>): boolean;
+  /** Whether this restore brings back none of them. */
+  isSkipped?(this: void, request: PartRestoreRequest): boolean;
+}
+
+/** How earlier releases stored a kind. It belongs in the feature's `migrations` folder. */
+export interface Formerly {
+  readonly sources: readonly FormerSource[];
+  /** Whether a record stopped once its signature had lapsed. It must then stay stopped. */
+  readonly endedWithAuthor?: boolean;
+  /** Translates the kind's part of an older backup into a `Saved`, which is then validated. */
+  readonly backup?: (saved: unknown) => unknown;
+}
+
+/** A kind needs none of these. */
+export interface Behaviour<Spec, Shown = Spec> {
+  /** Runs before each save, while no other edit of this kind does. @returns the spec to store @throws MeshError to refuse it */
+  check?(spec: Spec, before: Spec | undefined, call: CallContext): Spec | Promise<Spec>;
+  /** @throws MeshError to refuse the deletion */
+  checkDeletion?(spec: Spec, call: CallContext): void | Promise<void>;
+  /** Replaces the declared rights for the main part. All nodes must compute the same. @param spec undefined for a deletion */
+  rightsOf?(name: string, spec: Spec | undefined): RequiredRights;
+  /** Whether an edit withdraws access or keeps a protection, and so beats concurrent ones that do not. */
+  isCautious?(spec: Spec | undefined, before: Spec | undefined): boolean;
+  /** Runs on the node that made the edit, once it is stored. */
+  afterEdit?(change: Change<Spec>, call: CallContext): unknown;
+  /** Called when the edit that was in force here has lost to a concurrent one. */
+  onOverruled?(this: void, lost: Pick<Stored<Spec>, "changedBy" | "name" | "revision">): void;
+  /** The spec that is in force, if something outside the store can take from it. Saving the stored spec again then is a change. */
+  current?(stored: Stored<Spec>): Spec;
+  /** By default, the spec. @returns undefined to leave it out of this user's list */
+  show?(resource: Stored<Spec>, requester: Requester): Shown | undefined | Promise<Shown | undefined>;
+  /**
+   * Adapts an earlier spec to the present mesh, for an undo, a conflict or a backup.
+   *
+   * @returns a sentence that says what to do instead, if it cannot come back
+   */
+  restorable?(spec: Spec, backup?: PartRestoreRequest): Spec | string;
+  /** What users call the resource, if that is not its name. */
+  displayNameOf?(name: string): string;
+  readonly parts?: Parts;
+  readonly references?: readonly Reference[];
+  /** Identifies the kind among conflicts and signed records. By default the noun, with hyphens. */
+  readonly recordKind?: string;
+  /** See `Conflict.note` and `Conflict.needsPassword`. */
+  readonly conflicts?: { readonly note?: string; readonly needsPassword?: true };
+  /** Changes to the standard backup part, or false if backups leave the kind out. */
+  readonly backup?: BackupOptions<Spec> | false;
+  readonly formerly?: Formerly;
+}

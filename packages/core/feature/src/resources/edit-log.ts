@@ -1,0 +1,309 @@
+import { type CallContext, endDryRun } from "@pi-controller/procedures";
+import { Reconciler, type Service, SharedWrite, Subscriptions } from "@pi-controller/runtime";
+import { DAY_MS, MeshError, parseJson, type SignatureProblem } from "@pi-controller/schema";
+import { newWriter, nextLineage } from "@pi-controller/trust/lineage";
+import type { RequiredRights } from "../signatures.ts";
+import { signRecord } from "../signing.ts";
+import type { ResourceContext } from "./behaviour.ts";
+import {
+  type Content,
+  decode,
+  digestOf,
+  type Edit,
+  type EditText,
+  type FormerSource,
+  hasSeen,
+  headsAmong,
+  isFormer,
+  recordSchema,
+  toOwnEdit,
+  winnerFirst,
+} from "./edit.ts";
+import { EditDocument, type Published } from "./edit-document.ts";
+import type { OwnEdit } from "./own-edits.ts";
+
+/** How far a cautious edit's version is ahead of the time. It beats ordinary edits even if their node's clock is a year fast. */
+const CAUTIOUS_LEAD_MS = 2 * 365 * DAY_MS;
+/** Keeps an author from using up the versions, and allows for any clock that is merely wrong. */
+const MAX_LEAD_MS = 100 * 365 * DAY_MS;
+const MAX_PUBLISHED_DELETIONS = 200;
+
+export interface EditLogOptions {
+  readonly kind: string;
+  readonly sources: readonly FormerSource[];
+  /** See `Formerly.endedWithAuthor`. */
+  readonly endedWithAuthor: boolean;
+  /** @returns undefined if the edit's content is malformed */
+  readonly rightsOf: (edit: Edit) => RequiredRights | undefined;
+  /** Called when the heads of this resource have changed, or without an id when the unverified edits may have. */
+  readonly onChange: (id?: string) => void;
+  readonly onOverruled: ((lost: Edit) => void) | undefined;
+}
+
+/** A change of one part, before it is signed. */
+export interface Draft {
+  readonly part: string;
+  readonly content: Content | null;
+  /** The part's heads when the author read it, with the winner first. */
+  readonly heads: readonly Edit[];
+  /** Those of them that it replaces. The others stay conflicts. */
+  readonly replaces: readonly Edit[];
+  /** `cautious` beats concurrent edits, and `lowest` loses to them. */
+  readonly rank: "cautious" | "lowest" | "usual";
+}
+
+/** The edits of one kind that this node has accepted. It verifies those that arrive, and writes back those that the document lacks. */
+export class EditLog implements Service {
+  readonly name: string;
+  readonly #context: ResourceContext;
+  readonly #options: EditLogOptions;
+  readonly #document: EditDocument;
+  /** By id and part. */
+  readonly #heads = new Map<string, Map<string, readonly Edit[]>>();
+  /** By digest. An edit takes effect before it is saved, because a full disk must not hold up a withdrawal of access. */
+  readonly #unsaved = new Map<string, OwnEdit>();
+  readonly #saving = new SharedWrite(() => this.#save());
+  readonly #checks = new WeakMap<Edit, { view: object; problem: Promise<SignatureProblem | undefined> }>();
+  readonly #subscriptions = new Subscriptions();
+  readonly #reconciler: Reconciler;
+  #unverified: readonly Edit[] = [];
+  #writer: string | undefined;
+
+  constructor(context: ResourceContext, options: EditLogOptions) {
+    this.name = options.kind;
+    this.#context = context;
+    this.#options = options;
+    this.#document = new EditDocument(context.documents.mesh, options.kind, options.sources);
+    this.#reconciler = new Reconciler(context, {
+      pass: async () => {
+        await this.adopt();
+        await Promise.all([this.#saving.add(), this.#writeBack()]);
+      },
+      failureMessage: `Could not store the edits of ${options.kind}`,
+    });
+  }
+
+  /** The document must still hold only what the disk had. */
+  async start(): Promise<void> {
+    const { logger, ownEdits, trust } = this.#context;
+    const stored = await ownEdits.heads(this.name).catch((error: unknown) => {
+      logger.error(
+        { error, kind: this.name },
+        "Could not read the accepted edits, so they are verified again",
+      );
+      return [];
+    });
+    for (const edit of this.decodeAll(stored)) this.#accept(edit, { isSaved: true });
+    if (stored.length === 0 && !this.#options.endedWithAuthor) await this.#acceptFormer();
+    const reconcile = () => this.#reconciler.trigger();
+    // The statement that introduces an author may arrive after their edit.
+    this.#subscriptions.add(this.#document.observe(reconcile), trust.observe(reconcile));
+    reconcile();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#reconciler.stop();
+    await this.#reconciler.settled();
+  }
+
+  ids(): string[] {
+    return [...this.#heads.keys()];
+  }
+
+  /** The heads of each part, with the winner first. */
+  partsOf(id: string): ReadonlyMap<string, readonly Edit[]> {
+    return new Map(this.#heads.get(id));
+  }
+
+  headsOf({ id, part }: Pick<Edit, "id" | "part">): readonly Edit[] {
+    return this.#heads.get(id)?.get(part) ?? [];
+  }
+
+  /** The document's edits that would win, but that this node has not accepted. Anybody may have written them. */
+  unverified(): readonly Edit[] {
+    return this.#unverified.filter((edit) => {
+      const [winner] = this.headsOf(edit);
+      if (edit.content === null && !winner?.content) return false;
+      return !this.#isKnown(edit) && (winner === undefined || winnerFirst(edit, winner) < 0);
+    });
+  }
+
+  /** @param records JSON */
+  decodeAll(records: readonly string[]): Edit[] {
+    return records.flatMap((text) => {
+      const record = recordSchema.safeParse(parseJson(text)).data;
+      return (record && decode(record, this.name, this.#options.sources)) ?? [];
+    });
+  }
+
+  /** Why a node that has never seen the edit would refuse it. It is verified once for each state of users and members. */
+  problemOf(edit: Edit): Promise<SignatureProblem | undefined> {
+    const { signatures, trust } = this.#context;
+    const known = this.#checks.get(edit);
+    if (known?.view === trust.view) return known.problem;
+    const { digest, signature } = edit;
+    const rights = this.#options.rightsOf(edit);
+    const problem = rights
+      ? signatures.problemOf({ digest, rights, signature })
+      : Promise.resolve("invalid" as const);
+    this.#checks.set(edit, { view: trust.view, problem });
+    return problem;
+  }
+
+  /** Accepts the document's new edits that it can verify. */
+  async adopt(): Promise<void> {
+    const unverified: Edit[] = [];
+    for (const edit of this.#newEdits()) {
+      const isValid = (await this.problemOf(edit)) === undefined || (await edit.isVouchedFor?.()) === true;
+      if (isValid && edit.version <= this.#context.now() + MAX_LEAD_MS) this.#accept(edit);
+      else unverified.push(edit);
+    }
+    const before = this.#unverified;
+    this.#unverified = unverified;
+    if (before.length !== unverified.length || before.some((edit, index) => edit !== unverified[index]))
+      this.#options.onChange();
+  }
+
+  /**
+   * Signs changes of one resource as the caller, and stores them all or none.
+   *
+   * @throws MeshError PERMISSION_DENIED if other nodes would refuse them; as `Collection.put`
+   */
+  async commit(
+    resource: Pick<Edit, "id" | "name">,
+    drafts: readonly Draft[],
+    call: CallContext,
+  ): Promise<void> {
+    const heads = [...this.partsOf(resource.id).values()].flat();
+    const { nodes, now } = this.#context;
+    const shared = {
+      ...resource,
+      kind: this.name,
+      revision: Math.max(0, ...heads.map(({ revision }) => revision)) + 1,
+      changedAt: new Date(now()).toISOString(),
+      changedBy: call.requester.userName,
+      node: nodes.self,
+    };
+    const edits: Edit[] = [];
+    for (const draft of drafts)
+      edits.push(await this.#sign({ ...shared, ...this.#order(resource.id, draft) }, call));
+    endDryRun(call);
+    call.beginChange?.();
+    const published = this.#document.all();
+    const replaced = published.filter(({ edit }) =>
+      edits.some((each) => isSamePart(each, edit) && hasSeen(each, edit)),
+    );
+    await this.#document.write(edits, [...replaced, ...oldDeletions(published)]);
+    for (const edit of edits) this.#accept(edit);
+    // The reconciler tries again, and logs the error.
+    await this.#saving.add().catch(() => this.#reconciler.trigger());
+  }
+
+  /** Deletes an unverified edit from the document. */
+  async dismiss(unverified: Edit): Promise<void> {
+    await this.#document.write(
+      [],
+      this.#document.all().filter(({ edit }) => edit === unverified),
+    );
+    await this.adopt();
+  }
+
+  #order(id: string, { content, heads, part, rank, replaces }: Draft) {
+    const nowMs = Math.floor(this.#context.now());
+    // Other nodes may have accepted an unverified edit. But it may be forged, and must not use up the versions.
+    const claimed = this.#unverified
+      .filter((edit) => isSamePart(edit, { id, part }))
+      .map(({ version }) => Math.min(version, nowMs + CAUTIOUS_LEAD_MS));
+    const earliest = { cautious: nowMs + CAUTIOUS_LEAD_MS, lowest: 1, usual: nowMs }[rank];
+    const version = Math.max(earliest, Math.max(heads[0]?.version ?? 0, ...claimed) + 1);
+    // A writer's edit has seen all of that writer's earlier ones, which would end their conflicts.
+    const hasOpenConflict = heads.some(
+      (head) => !replaces.includes(head) && head.lineage?.writer === this.#writer,
+    );
+    if (this.#writer === undefined || hasOpenConflict) this.#writer = newWriter(this.#context.random);
+    const lineage = nextLineage(replaces, { version, writer: this.#writer });
+    return { part, content, version, lineage, parent: heads[0]?.digest ?? null };
+  }
+
+  async #sign(fields: EditText, call: CallContext): Promise<Edit> {
+    const text = JSON.stringify(fields);
+    const edit = decode({ text, signature: await signRecord(call, digestOf(text)) }, this.name, []);
+    if (edit !== undefined && (await this.problemOf(edit)) === undefined) return edit;
+    throw new MeshError("PERMISSION_DENIED", "You do not have the rights to sign this change", {
+      manual: "concepts/signatures",
+    });
+  }
+
+  /** Oldest first, so that each enters the history. */
+  #newEdits(): Edit[] {
+    const edits = this.#document.all().map(({ edit }) => edit);
+    return edits.filter((edit) => !this.#isKnown(edit)).sort((one, other) => winnerFirst(other, one));
+  }
+
+  /** Before this store, a node kept only the digests of some kinds' records. */
+  async #acceptFormer(): Promise<void> {
+    for (const edit of this.#newEdits().filter(isFormer))
+      if (await this.#context.signatures.wasAccepted(edit.digest)) this.#accept(edit);
+  }
+
+  /** An old record that was signed again keeps its digest, but may get a higher version. */
+  #isKnown(edit: Edit): boolean {
+    return this.headsOf(edit).some((head) =>
+      head.digest === edit.digest ? head.version >= edit.version : hasSeen(head, edit),
+    );
+  }
+
+  #accept(edit: Edit, { isSaved = false } = {}): void {
+    if (this.#isKnown(edit)) return;
+    const others = this.headsOf(edit).filter(({ digest }) => digest !== edit.digest);
+    const heads = headsAmong([edit, ...others]);
+    this.#heads.set(edit.id, new Map(this.#heads.get(edit.id)).set(edit.part, heads));
+    if (!isSaved) this.#unsaved.set(edit.digest, toOwnEdit(edit, true));
+    for (const other of others)
+      if (!heads.includes(other)) this.#unsaved.set(other.digest, toOwnEdit(other, false));
+    this.#options.onChange(edit.id);
+    if (!isSaved && others[0] !== undefined && heads.indexOf(others[0]) > 0)
+      this.#options.onOverruled?.(others[0]);
+  }
+
+  async #save(): Promise<void> {
+    const edits = [...this.#unsaved.values()];
+    if (edits.length > 0) await this.#context.ownEdits.write(this.name, edits);
+    for (const edit of edits) if (this.#unsaved.get(edit.digest) === edit) this.#unsaved.delete(edit.digest);
+  }
+
+  async #writeBack(): Promise<void> {
+    const published = Map.groupBy(this.#document.all(), ({ edit }) => edit.id);
+    for (const id of this.ids()) {
+      for (const heads of this.partsOf(id).values()) {
+        for (const head of heads) {
+          const ofPart = (published.get(id) ?? [])
+            .map(({ edit }) => edit)
+            .filter((edit) => isSamePart(edit, head));
+          const isThere = ofPart.some(
+            (edit) => edit.digest === head.digest && edit.signature === head.signature,
+          );
+          // A lone deletion has nothing to hide. An edit that has just arrived is judged in the next pass.
+          const isNeeded = head.content !== null || ofPart.length > 0 || heads.length > 1;
+          const isCurrent = ofPart.every((edit) => this.#isKnown(edit) || this.#unverified.includes(edit));
+          if (!isThere && isNeeded && isCurrent && this.headsOf(head).includes(head))
+            await this.#document.writeBack(head);
+        }
+      }
+    }
+  }
+}
+
+function isSamePart(one: Pick<Edit, "id" | "part">, other: Pick<Edit, "id" | "part">): boolean {
+  return one.id === other.id && one.part === other.part;
+}
+
+/** The deletions beyond the limit that are the only edits of their parts. */
+function oldDeletions(published: readonly Published[]): Published[] {
+  const parts = Map.groupBy(published, ({ edit }) => `${edit.id}\0${edit.part}`);
+  return [...parts.values()]
+    .flatMap((ofPart) => (ofPart.length === 1 && ofPart[0]?.edit.content === null ? ofPart : []))
+    .sort((one, other) => winnerFirst(one.edit, other.edit))
+    .slice(MAX_PUBLISHED_DELETIONS);
+}

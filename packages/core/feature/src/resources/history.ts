@@ -1,0 +1,197 @@
+import { isDeepStrictEqual } from "node:util";
+import { type CallContext, type Implementation, implement, procedure } from "@pi-controller/procedures";
+import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import { type Edit, winnerFirst } from "./edit.ts";
+import { HISTORY_LENGTH } from "./own-edits.ts";
+import type { ResourceStore } from "./store.ts";
+
+export interface Revision<Spec> extends Pick<Edit, "changedAt" | "changedBy" | "revision"> {
+  readonly revisionId: string;
+  readonly state: "current" | "overruled" | "replaced";
+  /** Null for a deletion. */
+  readonly spec: Spec | null;
+}
+
+const MAX_ASKED_NODES = 3;
+const FETCH_TIMEOUT_MS = 2_000;
+
+const requestSchema = z.strictObject({ node: nodeIdSchema, id: z.string().max(512) });
+const recordsSchema = z.array(z.string());
+
+/** It has no route, and gives a member no more than the mesh document has given it. */
+function historyRequest(kind: string) {
+  return procedure({
+    name: `${kind}.fetch-history`,
+    summary: "Fetch the edits of a resource that a node has kept",
+    input: requestSchema,
+    output: recordsSchema,
+    right: "authenticated",
+    effect: "read",
+    at: ({ node }) => node,
+  });
+}
+
+export function historyProcedure<Spec extends object>({
+  context,
+  kind,
+}: ResourceStore<Spec, unknown>): Implementation {
+  return implement(historyRequest(kind.kind), ({ id }) => context.ownEdits.history(kind.kind, id));
+}
+
+/** The latest revisions, newest first. @throws MeshError NOT_FOUND if there never was such a resource */
+export async function historyOf<Spec extends object>(
+  store: ResourceStore<Spec, unknown>,
+  name: string,
+  call: CallContext,
+): Promise<Revision<Spec>[]> {
+  return revisionsOf(store, await editsOf(store, name, call));
+}
+
+/**
+ * Saves an earlier revision as a new one.
+ *
+ * @param to a revision's number or id; without it, the state before the last change
+ * @throws MeshError NOT_FOUND if that revision is not in the history; FAILED_PRECONDITION if it cannot come back; as `ResourceStore.edit`
+ */
+export async function undo<Spec extends object>(
+  store: ResourceStore<Spec, unknown>,
+  { name, to }: { readonly name: string; readonly to?: string | undefined },
+  call: CallContext,
+): Promise<Revision<Spec>> {
+  await store.edit(
+    name,
+    async () => {
+      const edits = await editsOf(store, name, call);
+      const target = undoTarget(revisionsOf(store, edits), to);
+      // Before its creation, it did not exist.
+      if (
+        target === undefined &&
+        to === undefined &&
+        edits.some(({ parent, revision }) => parent === null && revision === 1)
+      )
+        return undefined;
+      if (target !== undefined) return target.spec === null ? undefined : restored(store, target.spec);
+      const which = to === undefined ? "The previous revision" : `Revision ${to}`;
+      throw new MeshError("NOT_FOUND", `${which} is not in the history of ${store.subjectOf(name)}`);
+    },
+    call,
+  );
+  const latest = store.latestOf(store.idOf(name) ?? name) as Edit;
+  return revisionOf(latest, "current", store.find(name)?.spec);
+}
+
+/** @throws MeshError FAILED_PRECONDITION if the kind does not let it come back */
+export function restored<Spec extends object>(store: ResourceStore<Spec, unknown>, spec: Spec): Spec {
+  const adapted = store.behaviour.restorable?.(spec) ?? spec;
+  if (typeof adapted === "string") throw new MeshError("FAILED_PRECONDITION", adapted);
+  return adapted;
+}
+
+function undoTarget<Spec>(
+  revisions: readonly Revision<Spec>[],
+  to: string | undefined,
+): Revision<Spec> | undefined {
+  const inForce = revisions.filter(({ state }) => state !== "overruled");
+  if (to === undefined) return inForce.find(({ spec }) => !isDeepStrictEqual(spec, inForce[0]?.spec));
+  return [...inForce, ...revisions].find(
+    ({ revision, revisionId }) => revisionId === to || String(revision) === to,
+  );
+}
+
+/** This node's edits of a resource, and those of their ancestors that other nodes still have. */
+async function editsOf<Spec extends object>(
+  store: ResourceStore<Spec, unknown>,
+  name: string,
+  call: CallContext,
+): Promise<Edit[]> {
+  const { calls, logger, ownEdits } = store.context;
+  const { kind } = store.kind;
+  const id = store.idOf(name) ?? store.require(name).id;
+  const heads = [...store.log.partsOf(id).values()].flat();
+  const stored = store.log.decodeAll(await ownEdits.history(kind, id));
+  const edits = [...heads, ...stored.filter((edit) => !heads.some(({ digest }) => digest === edit.digest))];
+  for (const node of nodesToAsk(store, heads)) {
+    if (!heads.some((head) => isCutShort(ancestryOf(head, edits)))) break;
+    const records = await calls
+      .call(historyRequest(kind), { node, id }, { ...call, timeoutMs: FETCH_TIMEOUT_MS })
+      .catch((error: unknown) => logger.debug({ error, node }, "Could not fetch the history of a resource"));
+    const offered = [...edits, ...store.log.decodeAll(records ?? [])];
+    edits.push(
+      ...new Set(heads.flatMap((head) => ancestryOf(head, offered)).filter((edit) => !edits.includes(edit))),
+    );
+  }
+  return edits;
+}
+
+/** The nodes that made the edits come first, as each had the edit before. */
+function nodesToAsk<Spec extends object>(
+  { context: { nodes } }: ResourceStore<Spec, unknown>,
+  heads: readonly Edit[],
+): NodeId[] {
+  const candidates = new Set([...heads.flatMap(({ node }) => node ?? []), ...nodes.all()]);
+  return [...candidates]
+    .filter((node) => node !== nodes.self && nodes.isAlive(node))
+    .slice(0, MAX_ASKED_NODES);
+}
+
+/** The edit and its known ancestors, newest first. Each names the digest of the next, so none can be forged. */
+function ancestryOf(head: Edit, edits: readonly Edit[]): Edit[] {
+  const ancestry: Edit[] = [];
+  let edit: Edit | undefined = head;
+  while (edit !== undefined && ancestry.length <= HISTORY_LENGTH) {
+    ancestry.push(edit);
+    const { parent }: Edit = edit;
+    edit = parent ? edits.find(({ digest }) => digest.startsWith(parent)) : undefined;
+  }
+  return ancestry;
+}
+
+function isCutShort(ancestry: readonly Edit[]): boolean {
+  return ancestry.length <= HISTORY_LENGTH && typeof ancestry.at(-1)?.parent === "string";
+}
+
+/** An edit is shown with the other parts as they were then. */
+function revisionsOf<Spec extends object>(
+  store: ResourceStore<Spec, unknown>,
+  edits: readonly Edit[],
+): Revision<Spec>[] {
+  const parts = [...Map.groupBy(edits, ({ part }) => part)].map(([part, ofPart]) => {
+    const ancestry = ancestryOf(ofPart.toSorted(winnerFirst)[0] as Edit, ofPart);
+    // Of those before a gap, it is unknown whether they were overruled.
+    const oldest = ancestry.at(-1) as Edit;
+    const earlier = ofPart.filter(({ revision }) => revision < oldest.revision);
+    return { part, inForce: [...ancestry, ...earlier.sort(latestFirst)] };
+  });
+  const revisions: Revision<Spec>[] = [];
+  let previous: Edit | undefined;
+  for (const edit of edits.toSorted(latestFirst)) {
+    const isOverruled = !parts.some(({ inForce }) => inForce.includes(edit));
+    if (!isOverruled && previous !== undefined && latestFirst(previous, edit) === 0) continue;
+    const then = parts.map(({ inForce, part }) => ({
+      part,
+      found: part === edit.part ? edit : inForce.find((each) => latestFirst(each, edit) >= 0),
+      isWhole: inForce.at(-1)?.parent === null,
+    }));
+    if (then.some(({ found, isWhole }) => found === undefined && !isWhole)) break;
+    const spec = store.specOf(new Map(then.map(({ found, part }) => [part, found?.content ?? null])));
+    revisions.push(revisionOf(edit, isOverruled ? "overruled" : previous ? "replaced" : "current", spec));
+    if (!isOverruled) previous = edit;
+  }
+  const ranked = revisions.sort(
+    (one, other) => Number(other.state === "current") - Number(one.state === "current"),
+  );
+  return ranked.slice(0, HISTORY_LENGTH + 1);
+}
+
+function latestFirst(one: Edit, other: Edit): number {
+  return other.revision - one.revision || Date.parse(other.changedAt) - Date.parse(one.changedAt);
+}
+
+function revisionOf<Spec>(
+  { changedAt, changedBy, digest, revision }: Edit,
+  state: Revision<Spec>["state"],
+  spec: Spec | undefined,
+): Revision<Spec> {
+  return { revision, revisionId: digest.slice(0, 16), changedAt, changedBy, state, spec: spec ?? null };
+}

@@ -1,0 +1,5 @@
+export type { Behaviour, Change, Formerly, ResourceContext, Saved, Stored } from "./behaviour.ts";
+export { historyOf, type Revision, undo } from "./history.ts";
+export { EditDatabase, type OwnEdits } from "./own-edits.ts";
+export { ResourceStore, type Update } from "./store.ts";
+export { withResources } from "./with-resources.ts";

@@ -1,0 +1,118 @@
+// Reads the records of 0.4.0 and earlier as edits. See "Migrated records" in the README.
+import { parseJson } from "@pi-controller/schema";
+import { lineageSchema, plausibleLineage } from "@pi-controller/trust/lineage";
+import * as z from "zod";
+import type { Formerly } from "./behaviour.ts";
+import { type Edit, type FormerSource, MAIN, toOwnEdit } from "./edit.ts";
+import type { OwnEdits } from "./own-edits.ts";
+
+/** What an old record says. Everything but its lineage must follow from what `digest` covers. */
+export interface FormerEdit
+  extends Pick<Edit, "content" | "digest" | "isVouchedFor" | "name" | "parent" | "rights">,
+    Partial<Pick<Edit, "changedAt" | "changedBy" | "part" | "revision">> {
+  /** Its key in its collection, if that is not its name. */
+  readonly key?: string;
+  /** Null if it has none. */
+  readonly signature: string | null;
+  /** Left out if it has none. */
+  readonly version?: number;
+  readonly lineage?: unknown;
+}
+
+/** @param read returns undefined for a record of another kind */
+export function formerSource<Old>(
+  collection: string,
+  schema: () => z.ZodType<Old>,
+  read: (record: Old) => FormerEdit | undefined,
+): FormerSource {
+  // Most meshes have no such records, and each schema takes memory.
+  let parser: z.ZodType<Old> | undefined;
+  return {
+    collection,
+    read(former) {
+      parser ??= schema();
+      const { data } = parser.safeParse(former);
+      const edit = data === undefined ? undefined : read(data);
+      return edit && completed(edit, { source: collection, former: { ...former } });
+    },
+  };
+}
+
+/** The source, and the edits that had lost a conflict in its `VersionedCollection`. */
+export function withLostEdits(source: FormerSource): FormerSource[] {
+  const collection = `lost-${source.collection}`;
+  const read: FormerSource["read"] = (former) => {
+    const edit = "record" in former ? source.read(Object(former.record) as object) : undefined;
+    return edit && { ...edit, key: edit.digest };
+  };
+  return [source, { collection, read }];
+}
+
+/**
+ * The source, and the deletions in the notes of its `TrackedCollection`. They have no signature, so users are asked about them.
+ *
+ * @param nameOf gives the resource's name for a key of the collection
+ */
+export function withUnsignedDeletions(source: FormerSource, nameOf: (key: string) => string): FormerSource[] {
+  const deletions = formerSource(
+    `edits-${source.collection}`,
+    () => z.object({ id: z.string().max(64), key: z.string(), version: z.int(), record: z.null() }),
+    ({ id, key, version }) => ({
+      key: id,
+      name: nameOf(key),
+      version,
+      content: null,
+      digest: `unsigned ${id}`,
+      signature: null,
+    }),
+  );
+  return [source, deletions];
+}
+
+/** Stores the records of a node's old copy as accepted. They have the format of the kind's first source. */
+export async function importOwnCopy(
+  ownEdits: OwnEdits,
+  kind: string,
+  { sources: [source] }: Formerly,
+  records: readonly unknown[],
+): Promise<void> {
+  const edits = records.flatMap((record) => source?.read(Object(record) as object) ?? []);
+  if (edits.length > 0)
+    await ownEdits.write(
+      kind,
+      edits.map((edit) => toOwnEdit(edit, true)),
+    );
+}
+
+function completed(former: FormerEdit, record: Edit["record"]): Edit & { readonly key: string } {
+  const signature = former.signature ?? "";
+  const signedAtMs = signingTimeOf(signature);
+  const { changedBy = "", key = former.name, part = MAIN, revision = 1, version = signedAtMs } = former;
+  const changedAt = former.changedAt ?? new Date(signedAtMs).toISOString();
+  const lineage = plausibleLineage({ version, lineage: lineageSchema.safeParse(former.lineage).data });
+  return {
+    ...former,
+    id: former.name,
+    key,
+    part,
+    version,
+    lineage,
+    revision,
+    changedAt,
+    changedBy,
+    signature,
+    record,
+  };
+}
+
+/** Up to the year 9999, or it would be no date. */
+const MAX_SIGNING_TIME_S = 253_402_300_799;
+
+/** Unix time in ms, or 0 without a signature. */
+function signingTimeOf(signature: string): number {
+  const claims = parseJson(Buffer.from(signature.split(".")[1] ?? "", "base64url").toString());
+  const issuedAt: unknown = Reflect.get(Object(claims) as object, "iat");
+  return Number.isInteger(issuedAt)
+    ? Math.min(Math.max(issuedAt as number, 0), MAX_SIGNING_TIME_S) * 1_000
+    : 0;
+}

@@ -1,0 +1,123 @@
+// The edits on which a user has to decide: those that have lost a conflict, and those whose signature is in doubt.
+import { isDeepStrictEqual } from "node:util";
+import type { CallContext } from "@pi-controller/procedures";
+import type { Conflict, ConflictSide } from "../conflicts.ts";
+import type { RequiredRights, SignedRecord } from "../signatures.ts";
+import { type Edit, MAIN } from "./edit.ts";
+import { restored } from "./history.ts";
+import { capitalized, demandAll, type ResourceStore } from "./store.ts";
+
+type Store<Spec extends object> = ResourceStore<Spec, unknown>;
+
+/** For `Feature.conflicts`. */
+export function conflictsOf<Spec extends object>(store: Store<Spec>): Conflict[] {
+  return partsIn(store).flatMap(([winner, ...losers]) =>
+    losers
+      .filter((lost, index) =>
+        [winner, ...losers.slice(0, index)].every((other) => !hasSameOutcome(store, lost, other)),
+      )
+      .map((lost) => conflictOf(store, lost, winner)),
+  );
+}
+
+/** For `Feature.signedRecords`. Lost edits and deletions are listed too, since new nodes have to verify them. */
+export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): Promise<SignedRecord[]> {
+  const { log } = store;
+  const listed = async (edit: Edit, suffix = "") => ({
+    key: `${edit.part === MAIN ? "" : `${edit.part}/`}${edit.name}${suffix}`,
+    signature: edit.signature,
+    digest: edit.digest,
+    rights: edit.rights ?? store.rightsOf(edit),
+    description: describe(store, edit),
+    problem: await log.problemOf(edit),
+  });
+  const records: SignedRecord[] = [];
+  for (const [winner, ...losers] of partsIn(store)) {
+    const isDeletion = winner.content === null;
+    records.push({
+      ...(await listed(winner)),
+      isInEffect: true,
+      isObsolete: isDeletion,
+      renew: (call) => store.confirm(winner, [], call),
+      remove: isDeletion ? undefined : (call) => apply(store, { ...winner, content: null }, call),
+    });
+    for (const lost of losers) {
+      const suffix = ` (lost ${lost.digest})`;
+      records.push({
+        ...(await listed(lost, suffix)),
+        isInEffect: false,
+        isObsolete: true,
+        renew: async () => {},
+      });
+    }
+  }
+  for (const edit of log.unverified()) {
+    records.push({
+      ...(await listed(edit, " (unverified)")),
+      isInEffect: false,
+      renew: (call) => apply(store, edit, call),
+      async remove({ requester }) {
+        demandAll(requester, store.rightsOf(edit));
+        await log.dismiss(edit);
+      },
+    });
+  }
+  return records;
+}
+
+/** The heads of every part of every resource. */
+function partsIn<Spec extends object>({ log }: Store<Spec>): (readonly [Edit, ...Edit[]])[] {
+  return log
+    .ids()
+    .sort()
+    .flatMap((id) => [...log.partsOf(id).values()] as [Edit, ...Edit[]][]);
+}
+
+function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner: Edit): Conflict {
+  const spec = store.specWith(lost);
+  const adapted = spec && store.behaviour.restorable?.(spec);
+  const alike = () =>
+    store.log.headsOf(lost).filter((head) => head !== winner && hasSameOutcome(store, head, lost));
+  return {
+    ...store.behaviour.conflicts,
+    kind: store.recordKind,
+    key: `${lost.digest} ${winner.digest}`,
+    lost: sideOf(store, lost),
+    current: sideOf(store, winner),
+    page: store.kind.page,
+    // Only those who may edit a resource need to know, and a right to delete it does not show its content.
+    right: firstOf(store.rightsOf(lost.content === null ? winner : lost)),
+    ...(typeof adapted === "string"
+      ? { remedy: adapted, restore: undefined }
+      : {
+          restore: (call) =>
+            store.edit(winner.name, () => spec && restored(store, spec), call, { replaces: lost }),
+        }),
+    discard: (call) => store.confirm(winner, alike(), call),
+  };
+}
+
+/** Makes an edit's change as the caller. */
+function apply<Spec extends object>(store: Store<Spec>, edit: Edit, call: CallContext): Promise<void> {
+  return store.edit(edit.name, () => store.specWith(edit), call);
+}
+
+function hasSameOutcome<Spec extends object>(store: Store<Spec>, one: Edit, other: Edit): boolean {
+  return isDeepStrictEqual(store.specWith(one), store.specWith(other));
+}
+
+function sideOf<Spec extends object>(store: Store<Spec>, edit: Edit): ConflictSide {
+  return { description: describe(store, edit), content: store.specWith(edit) ?? null };
+}
+
+function describe<Spec extends object>(store: Store<Spec>, { content, name, part }: Edit): string {
+  const subject = store.subjectOf(name);
+  if (part !== MAIN) return `${content === null ? "Removal" : "Change"} of ${part} of ${subject}`;
+  return content === null ? `Deletion of ${subject}` : capitalized(subject.replace(/^the /, ""));
+}
+
+function firstOf(rights: RequiredRights): Conflict["right"] {
+  const [first] = "anyOf" in rights ? rights.anyOf : rights;
+  const { name, resource = "mesh", verb = "update" } = first ?? {};
+  return { verb, resource, ...(name !== undefined && { name }) };
+}

@@ -1,0 +1,422 @@
+import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
+import { type CallContext, endDryRun, type Requester, requireRevision } from "@pi-controller/procedures";
+import type { ResourceKind } from "@pi-controller/procedures/resource";
+import { Emitter, SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
+import { type Access, fieldError, MeshError } from "@pi-controller/schema";
+import type { RequiredRights } from "../signatures.ts";
+import { refusalOf } from "../signing.ts";
+import type { Behaviour, ResourceContext, Stored } from "./behaviour.ts";
+import { type Edit, MAIN, winnerFirst } from "./edit.ts";
+import { type Draft, EditLog } from "./edit-log.ts";
+import { type Contents, SpecFormat, winningContents } from "./spec-format.ts";
+
+/** Computes the next spec from the present one. Undefined stands for a resource that does not exist. */
+export type Update<Spec> = (before: Spec | undefined) => Spec | undefined | Promise<Spec | undefined>;
+
+export interface EditOptions {
+  /** A head that the edit replaces even if its content stays the same. */
+  readonly replaces?: Edit;
+}
+
+const MAX_WAITING_EDITS = 256;
+
+/** The resources of one kind. Pass it to `withResources`, which starts it, and adds its procedures, conflicts and backup part. */
+export class ResourceStore<Spec extends object, Shown = Spec> {
+  readonly context: ResourceContext;
+  readonly kind: ResourceKind<Spec, Shown>;
+  readonly behaviour: Behaviour<Spec, Shown>;
+  readonly log: EditLog;
+  readonly #format: SpecFormat<Spec>;
+  /** With ids in their references. */
+  readonly #byId = new Map<string, Stored<Spec>>();
+  #byName: ReadonlyMap<string, Stored<Spec>> | undefined;
+  readonly #referrers: ((id: string) => readonly string[])[] = [];
+  readonly #changed: Emitter<void>;
+  readonly #edits = new SerialQueue({
+    maxWaiting: MAX_WAITING_EDITS,
+    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes are waiting"),
+  });
+
+  constructor(
+    context: ResourceContext,
+    kind: ResourceKind<Spec, Shown>,
+    behaviour: Behaviour<Spec, Shown> = {},
+  ) {
+    this.context = context;
+    this.kind = kind;
+    this.behaviour = behaviour;
+    this.#format = new SpecFormat(kind, behaviour.parts);
+    this.#changed = new Emitter((error) =>
+      context.logger.error({ error }, `A listener for ${kind.kind} failed`),
+    );
+    this.log = new EditLog(context, {
+      kind: kind.kind,
+      sources: behaviour.formerly?.sources ?? [],
+      endedWithAuthor: behaviour.formerly?.endedWithAuthor ?? false,
+      rightsOf: (edit) => (this.#format.isValid(edit) ? (edit.rights ?? this.rightsOf(edit)) : undefined),
+      onChange: (id) => this.#update(id),
+      onOverruled: behaviour.onOverruled,
+    });
+    for (const { field, to } of behaviour.references ?? []) {
+      to.addReferrer((id) =>
+        [...this.#byId.values()]
+          .filter(({ spec }) => Reflect.get(spec, field) === id)
+          .map(({ name }) => this.subjectOf(name)),
+      );
+    }
+  }
+
+  /** In order of name. */
+  all(): Stored<Spec>[] {
+    return [...this.#index().values()].map((resource) => this.#inForce(resource));
+  }
+
+  /** @param name may be left out for a kind without a key */
+  find(name = this.kind.kind): Stored<Spec> | undefined {
+    const resource = this.#index().get(name);
+    return resource && this.#inForce(resource);
+  }
+
+  /** @throws MeshError NOT_FOUND */
+  require(name = this.kind.kind): Stored<Spec> {
+    const resource = this.find(name);
+    if (resource !== undefined) return resource;
+    const which = this.kind.key.length === 0 ? "" : ` named ${this.behaviour.displayNameOf?.(name) ?? name}`;
+    throw new MeshError("NOT_FOUND", `There is no ${this.kind.noun}${which}`);
+  }
+
+  /** The entity tag, which is `none` if the resource does not exist. */
+  revisionOf(name = this.kind.kind): string {
+    return this.#index().get(name)?.revisionId ?? "none";
+  }
+
+  /** Calls back when a resource, its conflicts or its unverified edits have changed. */
+  observe(listener: () => void): Unsubscribe {
+    return this.#changed.on(listener);
+  }
+
+  /** Creates or replaces a resource. @throws MeshError as `edit` */
+  save(spec: Spec, call: CallContext): Promise<void> {
+    return this.edit(this.kind.nameOf(spec), () => spec, call);
+  }
+
+  /** @throws MeshError NOT_FOUND; as `edit` */
+  delete(name: string, call: CallContext): Promise<void> {
+    return this.edit(name, () => void this.require(name), call);
+  }
+
+  /**
+   * The one way in which a resource changes. It checks the revision and the rights, ends a dry run, and reports the new revision.
+   *
+   * @throws MeshError PERMISSION_DENIED; FAILED_PRECONDITION for a stale revision; RESOURCE_EXHAUSTED at the limit, or if the disk is full
+   */
+  edit(name: string, update: Update<Spec>, call: CallContext, options: EditOptions = {}): Promise<void> {
+    return this.#edits.run(async () => {
+      await this.log.adopt();
+      requireRevision(this.revisionOf(name), capitalized(this.subjectOf(name)), call);
+      const id = options.replaces?.id ?? this.idOf(name) ?? this.#unusedId(name);
+      const parts = this.log.partsOf(id);
+      const stored = this.#byId.get(id);
+      const before = stored && this.#inForce(stored).spec;
+      const after = await this.#checked({ id, name, before }, await update(before), call);
+      const drafts = await this.#draftsFor(parts, { before, after }, options);
+      const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
+      if (drafts.length === 0) endDryRun(call);
+      else await this.log.commit(resource, drafts, call);
+      call.tell?.({ revision: this.revisionOf(resource.name) });
+      const revision = this.latestOf(id)?.revision ?? 0;
+      if (drafts.length > 0)
+        await this.behaviour.afterEdit?.({ name: resource.name, revision, before, after }, call);
+    });
+  }
+
+  /** Signs an accepted edit's content again, which replaces these heads. The kind's checks do not run, as nothing changes. */
+  confirm(edit: Edit, replaces: readonly Edit[], call: CallContext): Promise<void> {
+    return this.#edits.run(async () => {
+      const { content, id, name, part } = edit;
+      const heads = this.log.headsOf(edit);
+      if (heads[0] !== edit)
+        throw new MeshError("FAILED_PRECONDITION", `${capitalized(this.subjectOf(name))} has changed`);
+      for (const each of [edit, ...replaces]) demandAll(call.requester, this.rightsOf(each));
+      await this.log.commit(
+        { id, name },
+        [{ part, content, heads, replaces: [edit, ...replaces], rank: "lowest" }],
+        call,
+      );
+    });
+  }
+
+  /** What the user reads, as the kind shows it. It reports the revision. @throws MeshError NOT_FOUND */
+  async answer(name: string, call: CallContext): Promise<Shown> {
+    const resource = this.require(name);
+    call.tell?.({ revision: resource.revisionId });
+    const shown = await this.show(resource, call.requester);
+    if (shown !== undefined) return shown;
+    throw new MeshError("PERMISSION_DENIED", `You have no right to see ${this.subjectOf(name)}`);
+  }
+
+  async show(resource: Stored<Spec>, requester: Requester): Promise<Shown | undefined> {
+    const { behaviour } = this;
+    return behaviour.show ? behaviour.show(resource, requester) : (resource.spec as unknown as Shown);
+  }
+
+  /** The specs of edits that have lost a conflict, or are unverified. They may only take rights away. */
+  rivalsOf(name: string): Spec[] {
+    const id = this.idOf(name) ?? name;
+    const losers = [...this.log.partsOf(id).values()].flatMap((heads) => heads.slice(1));
+    const unverified = this.log.unverified().filter((edit) => edit.id === id && this.#format.isValid(edit));
+    return [...losers, ...unverified].flatMap((edit) => this.specWith(edit) ?? []);
+  }
+
+  /** Whether it has a newer edit that this node cannot verify. That may be a deletion whose author is under review. */
+  isContested(name = this.kind.kind): boolean {
+    const id = this.idOf(name) ?? name;
+    return this.log.unverified().some((edit) => edit.id === id);
+  }
+
+  /** For a kind that must stop while a thief may have signed it, or while it is contested. */
+  async isUnderReview(name = this.kind.kind): Promise<boolean> {
+    const [winner] = this.log.headsOf({ id: this.idOf(name) ?? name, part: MAIN });
+    return (
+      this.isContested(name) || (winner !== undefined && (await this.log.problemOf(winner)) !== undefined)
+    );
+  }
+
+  /** The id of the resource that has this name, or that had it when it was deleted. */
+  idOf(name: string): string | undefined {
+    const existing = this.#index().get(name);
+    if (existing !== undefined) return existing.id;
+    const winners = this.log.ids().flatMap((id) => this.log.headsOf({ id, part: MAIN })[0] ?? []);
+    return winners.filter((edit) => edit.content === null && edit.name === name).sort(winnerFirst)[0]?.id;
+  }
+
+  nameOfId(id: string): string {
+    return this.log.headsOf({ id, part: MAIN })[0]?.name ?? id;
+  }
+
+  addReferrer(users: (id: string) => readonly string[]): void {
+    this.#referrers.push(users);
+  }
+
+  /** A phrase for the middle of a sentence, such as "the view hall". */
+  subjectOf(name: string): string {
+    const { key, noun } = this.kind;
+    return key.length === 0 ? `the ${noun}` : `the ${noun} ${this.behaviour.displayNameOf?.(name) ?? name}`;
+  }
+
+  /** Identifies the kind among conflicts and signed records. */
+  get recordKind(): string {
+    return this.behaviour.recordKind ?? this.kind.noun.toLowerCase().replaceAll(" ", "-");
+  }
+
+  specOf(contents: Contents): Spec | undefined {
+    const spec = this.#format.join(contents);
+    return spec && this.#withNames(spec);
+  }
+
+  /** The spec that the resource would have if this edit won. */
+  specWith({ content, id, part }: Edit): Spec | undefined {
+    return this.specOf(new Map(winningContents(this.log.partsOf(id))).set(part, content));
+  }
+
+  /** The most recent of the winning edits. */
+  latestOf(id: string): Edit | undefined {
+    const winners = [...this.log.partsOf(id).values()].flatMap((heads) => heads[0] ?? []);
+    return winners.sort((one, other) => other.revision - one.revision || winnerFirst(one, other))[0];
+  }
+
+  /** What its author needs. Without the rights for its other names, a user could give any resource a name of their own. */
+  rightsOf({ content, id, name, part }: Pick<Edit, "content" | "id" | "name" | "part">): RequiredRights {
+    const { rights } = this.kind;
+    const right = part === MAIN && content === null ? rights.delete : rights.save;
+    const accessTo = (each: string): Access => ({
+      verb: right.verb,
+      resource: right.resource,
+      ...(right.name !== undefined && { name: each }),
+    });
+    const spec = this.#format.join(new Map([[MAIN, content]]));
+    const own = (part === MAIN ? this.behaviour.rightsOf?.(name, spec) : undefined) ?? [accessTo(name)];
+    const otherNames = [id, this.#byId.get(id)?.name ?? id].filter((each) => each !== name);
+    if (otherNames.length === 0) return own;
+    return [...("anyOf" in own ? [accessTo(name)] : own), ...otherNames.map(accessTo)];
+  }
+
+  async #checked(
+    { before, id, name }: { readonly before: Spec | undefined; readonly id: string; readonly name: string },
+    wanted: Spec | undefined,
+    call: CallContext,
+  ): Promise<Spec | undefined> {
+    const { limit, nameOf, noun } = this.kind;
+    const content =
+      wanted === undefined ? null : (this.#format.split(this.#withIds(wanted)).get(MAIN) ?? null);
+    demandAll(
+      call.requester,
+      this.rightsOf({ id, name: wanted ? nameOf(wanted) : name, part: MAIN, content }),
+    );
+    if (wanted === undefined) {
+      if (before === undefined) return undefined;
+      const users = this.#referrers.flatMap((referrers) => referrers(id));
+      if (users.length > 0)
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          `${capitalized(this.subjectOf(name))} is in use. First remove ${users.join(", ")}`,
+        );
+      await this.behaviour.checkDeletion?.(before, call);
+      return undefined;
+    }
+    const spec = (await this.behaviour.check?.(wanted, before, call)) ?? wanted;
+    if ((this.#index().get(nameOf(spec))?.id ?? id) !== id)
+      throw new MeshError("ALREADY_EXISTS", `${capitalized(this.subjectOf(nameOf(spec)))} already exists`);
+    if (before === undefined && this.#byId.size >= limit)
+      throw new MeshError("RESOURCE_EXHAUSTED", `There can be at most ${limit} ${noun}s`);
+    return spec;
+  }
+
+  /** One for each part that changes, or that new nodes would refuse as it is. */
+  async #draftsFor(
+    parts: ReadonlyMap<string, readonly Edit[]>,
+    { after, before }: { readonly before: Spec | undefined; readonly after: Spec | undefined },
+    { replaces: resolved }: EditOptions,
+  ): Promise<Draft[]> {
+    const current = winningContents(parts);
+    const wanted: Contents =
+      after === undefined ? new Map() : this.#format.split(this.#withIds(after), current.get(MAIN));
+    const rank = this.behaviour.isCautious?.(after, before) === true ? "cautious" : "usual";
+    const drafts: Draft[] = [];
+    for (const part of new Set([...current.keys(), ...wanted.keys()])) {
+      const heads = parts.get(part) ?? [];
+      const [winner] = heads;
+      const content = wanted.get(part) ?? null;
+      const isSettled = (head: Edit) =>
+        [content, winner?.content].some((each) => isDeepStrictEqual(head.content, each));
+      const isKept =
+        isDeepStrictEqual(content, winner?.content ?? null) &&
+        (part !== MAIN || isDeepStrictEqual(before, this.specOf(current))) &&
+        resolved?.part !== part &&
+        (winner === undefined || (await this.#isUndisputed(winner)));
+      if (!isKept)
+        drafts.push({
+          part,
+          content,
+          heads,
+          rank,
+          replaces: heads.filter((head) => head === resolved || isSettled(head)),
+        });
+    }
+    return drafts;
+  }
+
+  async #isUndisputed(winner: Edit): Promise<boolean> {
+    const isContested = this.log
+      .unverified()
+      .some(({ id, part }) => id === winner.id && part === winner.part);
+    return !isContested && (winner.content === null || (await this.log.problemOf(winner)) === undefined);
+  }
+
+  #unusedId(name: string): string {
+    return firstFree(name, (id) => this.log.headsOf({ id, part: MAIN }).length > 0);
+  }
+
+  #update(id: string | undefined): void {
+    if (id !== undefined) {
+      const resource = this.#read(id);
+      if (resource === undefined) this.#byId.delete(id);
+      else this.#byId.set(id, resource);
+      this.#byName = undefined;
+    }
+    this.#changed.emit();
+  }
+
+  #read(id: string): Stored<Spec> | undefined {
+    const parts = this.log.partsOf(id);
+    const [spec, main, latest] = [
+      this.#format.join(winningContents(parts)),
+      parts.get(MAIN)?.[0],
+      this.latestOf(id),
+    ];
+    if (spec === undefined || main === undefined || latest === undefined) return undefined;
+    const digests = [...parts.values()].map(([winner]) => winner?.digest).sort();
+    const revisionId = (parts.size === 1 ? main.digest : hash("sha256", digests.join())).slice(0, 16);
+    const { changedAt, changedBy, revision } = latest;
+    return {
+      id,
+      name: main.name,
+      spec,
+      revision,
+      revisionId,
+      changedAt,
+      changedBy,
+      version: main.version,
+      signature: main.signature,
+    };
+  }
+
+  /** Concurrent edits can give two resources one name. The one with the greater id then gets a number. */
+  #index(): ReadonlyMap<string, Stored<Spec>> {
+    if (this.#byName !== undefined) return this.#byName;
+    const sorted = [...this.#byId.values()].sort(
+      (one, other) => compare(one.name, other.name) || compare(one.id, other.id),
+    );
+    const names = new Set(sorted.map(({ name }) => name));
+    const index = new Map<string, Stored<Spec>>();
+    for (const resource of sorted) {
+      const { name, spec } = resource;
+      const shown = index.has(name) ? firstFree(name, (each) => names.has(each) || index.has(each)) : name;
+      index.set(
+        shown,
+        shown === name ? resource : { ...resource, name: shown, spec: { ...spec, name: shown } },
+      );
+    }
+    this.#byName = index;
+    return index;
+  }
+
+  #inForce(resource: Stored<Spec>): Stored<Spec> {
+    return { ...resource, spec: this.#withNames(this.behaviour.current?.(resource) ?? resource.spec) };
+  }
+
+  #withNames(spec: Spec): Spec {
+    return (this.behaviour.references ?? []).reduce((named, { field, to }) => {
+      const id: unknown = Reflect.get(spec, field);
+      return typeof id === "string" ? { ...named, [field]: to.nameOfId(id) } : named;
+    }, spec);
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT naming the field */
+  #withIds(spec: Spec): Spec {
+    return (this.behaviour.references ?? []).reduce((stored, { field, to }) => {
+      const name: unknown = Reflect.get(spec, field);
+      if (typeof name !== "string") return stored;
+      const target = to.find(name);
+      if (target !== undefined) return { ...stored, [field]: target.id };
+      throw fieldError(
+        `Invalid ${this.kind.noun}: ${field}`,
+        field,
+        `there is no ${to.kind.noun} named ${name}`,
+        "UNKNOWN_NAME",
+      );
+    }, spec);
+  }
+}
+
+/** @throws MeshError PERMISSION_DENIED */
+export function demandAll(requester: Requester, rights: RequiredRights): void {
+  const refusal = refusalOf(requester, rights);
+  if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
+}
+
+export function capitalized(phrase: string): string {
+  return phrase.charAt(0).toUpperCase() + phrase.slice(1);
+}
+
+/** The name, or else the name with the lowest number that makes it free. */
+function firstFree(name: string, isTaken: (name: string) => boolean): string {
+  let free = name;
+  for (let number = 2; isTaken(free); number++) free = `${name}-${number}`;
+  return free;
+}
+
+function compare(one: string, other: string): number {
+  return Number(one > other) - Number(one < other);
+}

@@ -1,0 +1,65 @@
+import { type CallContext, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
+import type { ResourceVerb } from "@pi-controller/procedures/resource";
+import type { BackupPart } from "../backup.ts";
+import type { Feature } from "../index.ts";
+import { backupOf } from "./backup-part.ts";
+import { historyOf, historyProcedure, undo } from "./history.ts";
+import { conflictsOf, signedRecordsOf } from "./review.ts";
+import type { ResourceStore } from "./store.ts";
+
+/** A store of any kind. Its spec's type is known only to its feature. */
+export type AnyStore = ResourceStore<object, unknown>;
+
+/** Adds what the stores give their kinds to a feature's own parts. They are loaded before any of its services starts. */
+export function withResources<Own extends object>(
+  kinds: readonly { readonly log: AnyStore["log"] }[],
+  own: Feature & Own,
+): Own & Feature & { readonly resources: readonly AnyStore[] } {
+  const stores = kinds as readonly AnyStore[];
+  const backups = stores.flatMap((store) => {
+    const { backup = {} } = store.behaviour;
+    return backup === false ? [] : backupOf(store, backup);
+  });
+  return {
+    ...own,
+    resources: stores,
+    procedures: [
+      ...stores.flatMap(standardProcedures),
+      ...stores.map(historyProcedure),
+      ...backups.map(({ procedure }) => procedure),
+      ...(own.procedures ?? []),
+    ],
+    storageServices: [...stores.map(({ log }) => log), ...(own.storageServices ?? [])],
+    backupParts: [...backups.map(({ part }) => part as BackupPart), ...(own.backupParts ?? [])],
+    signedRecords: [
+      ...stores.map((store) => ({ kind: store.recordKind, list: () => signedRecordsOf(store) })),
+      ...(own.signedRecords ?? []),
+    ],
+    conflicts: async () => [...stores.flatMap(conflictsOf), ...((await own.conflicts?.()) ?? [])],
+  };
+}
+
+function standardProcedures(store: AnyStore): Implementation[] {
+  const { nameOf, procedures } = store.kind;
+  const handlers: Record<
+    ResourceVerb,
+    (input: Record<string, unknown>, call: CallContext) => Promise<unknown>
+  > = {
+    async list(_input, { requester }) {
+      const items = await Promise.all(store.all().map((resource) => store.show(resource, requester)));
+      return { items: items.filter((item) => item !== undefined) };
+    },
+    get: (key, call) => store.answer(nameOf(key), call),
+    async set(spec, call) {
+      await store.save(spec, call);
+      return store.answer(nameOf(spec), call);
+    },
+    delete: (key, call) => store.delete(nameOf(key), call),
+    history: async (key, call) => ({ items: await historyOf(store, nameOf(key), call) }),
+    undo: (input, call) => undo(store, { name: nameOf(input), to: input["to"] as string | undefined }, call),
+  };
+  return Object.entries(procedures).map(([verb, definition]) => {
+    const implementation = implement(definition, handlers[verb as ResourceVerb]);
+    return definition.effect === "read" ? implementation : withDryRun(implementation);
+  });
+}

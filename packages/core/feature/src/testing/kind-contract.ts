@@ -1,0 +1,110 @@
+// What must hold for every declared kind, with its own checks, rights and backup part. The store's own tests cover the rest.
+import type { ResourceKind } from "@pi-controller/procedures/resource";
+import { describe, expect, it } from "vitest";
+import type { Feature } from "../index.ts";
+import { historyOf, undo } from "../resources/history.ts";
+import type { AnyStore } from "../resources/with-resources.ts";
+import { applyAll, restoreRequest, savedBy } from "./recovery.ts";
+import type { TestMesh } from "./test-mesh.ts";
+
+export interface KindUnderTest<Spec> {
+  /** It has the nodes `a` and `b`, and no resource of this kind. */
+  readonly mesh: Pick<
+    TestMesh<never, never>,
+    "add" | "caller" | "clock" | "heal" | "partition" | "restart" | "run"
+  > & {
+    peer(name: string): {
+      readonly features: object;
+      readonly dispatcher: Parameters<typeof restoreRequest>[0]["calls"];
+    };
+  };
+  /** Three versions of one resource, as they are stored. */
+  readonly specs: readonly [Spec, Spec, Spec];
+}
+
+const SETTLE_MS = 1_000;
+
+export function describeKind<Spec extends object>(
+  kind: Pick<ResourceKind<Spec>, "kind" | "nameOf" | "noun">,
+  create: () => Promise<KindUnderTest<Spec>>,
+): void {
+  async function start() {
+    const { mesh, specs } = await create();
+    const name = kind.nameOf(specs[0]);
+    const storesOf = (feature: object): readonly AnyStore[] => Reflect.get(feature, "resources") ?? [];
+    const isOfKind = (store: AnyStore) => store.kind.kind === kind.kind;
+    const featureAt = (at: string) =>
+      (Object.values(mesh.peer(at).features) as Feature[]).find((each) =>
+        storesOf(each).some(isOfKind),
+      ) as Feature;
+    const storeAt = (at: string) => storesOf(featureAt(at)).find(isOfKind) as AnyStore;
+    async function run<Result>(work: Promise<Result>): Promise<Result> {
+      const result = await mesh.run(work);
+      await mesh.clock.advance(SETTLE_MS);
+      return result;
+    }
+    const save = (at: string, spec: Spec | undefined) =>
+      run(storeAt(at).edit(name, () => spec, mesh.caller({ at })));
+    return {
+      mesh,
+      specs,
+      name,
+      featureAt,
+      storeAt,
+      run,
+      save,
+      read: (at: string) => storeAt(at).find(name)?.spec,
+    };
+  }
+
+  describe(`the kind ${kind.kind}`, () => {
+    it(`gives a saved ${kind.noun} to other nodes, to a new one, and back after a restart`, async () => {
+      const { mesh, read, save, specs } = await start();
+      await save("a", specs[0]);
+      await mesh.restart("a");
+      await mesh.add("joined-later");
+      await mesh.clock.advance(SETTLE_MS);
+      expect(["a", "b", "joined-later"].map(read)).toEqual([specs[0], specs[0], specs[0]]);
+    });
+
+    it(`undoes a change of a ${kind.noun} through another node`, async () => {
+      const { mesh, name, read, run, save, specs, storeAt } = await start();
+      for (const spec of specs) await save("a", spec);
+      await run(undo(storeAt("b"), { name }, mesh.caller({ at: "b" })));
+      expect(read("a")).toEqual(specs[1]);
+      const history = await run(historyOf(storeAt("a"), name, mesh.caller({ at: "a" })));
+      expect(history.map(({ spec }) => spec)).toEqual([specs[1], specs[2], specs[1], specs[0]]);
+    });
+
+    it(`lists the losing edit of a ${kind.noun} after a split, and restores it`, async () => {
+      const { featureAt, mesh, read, run, save, specs } = await start();
+      await save("a", specs[0]);
+      mesh.partition(["b"]);
+      await save("a", specs[1]);
+      await save("b", specs[2]);
+      mesh.heal();
+      await mesh.clock.advance(SETTLE_MS);
+      const winner = read("a");
+      const conflicts = (await featureAt("b").conflicts?.()) ?? [];
+      expect(conflicts).toHaveLength(1);
+      await run(Promise.resolve(conflicts[0]?.restore?.(mesh.caller({ at: "b" }), undefined)));
+      expect(new Set([winner, read("a")])).toEqual(new Set([specs[1], specs[2]]));
+      expect(await featureAt("a").conflicts?.()).toEqual([]);
+    });
+
+    it(`restores a deleted ${kind.noun} from a backup`, async () => {
+      const { featureAt, mesh, read, run, save, specs, storeAt } = await start();
+      const { backup } = storeAt("a").behaviour;
+      const partName = backup === false ? undefined : (backup?.name ?? kind.kind);
+      const part = featureAt("a").backupParts?.find((each) => each.name === partName);
+      await save("a", specs[0]);
+      const saved = part && (await savedBy(part));
+      await save("a", undefined);
+      expect(read("b")).toBeUndefined();
+      const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) });
+      const comparison = await part?.compare?.(saved, { ...request, successorOf: (node) => node });
+      await run(applyAll(comparison?.differences ?? []));
+      expect(read("b")).toEqual(part && specs[0]);
+    });
+  });
+}

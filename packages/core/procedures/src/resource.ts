@@ -1,0 +1,250 @@
+// Declares a kind of resource. Safe to import in a browser. The store is in packages/core/feature/src/resources.
+import { type NodeId, type Resource, timestampSchema } from "@pi-controller/schema";
+import * as z from "zod";
+import {
+  type ChangeKind,
+  type HttpBinding,
+  type Named,
+  type ProcedureDefinition,
+  procedure,
+  type Right,
+} from "./procedure.ts";
+
+const VERBS = ["list", "get", "set", "delete", "history", "undo"] as const;
+export type ResourceVerb = (typeof VERBS)[number];
+
+export const resourceRevisionSchema = z.object({
+  /** Counts the changes. Concurrent ones can share a number. */
+  revision: z.int(),
+  revisionId: z.string(),
+  changedAt: timestampSchema,
+  changedBy: z.string(),
+  /** `overruled`: a concurrent change won, so later revisions do not include this one. */
+  state: z.enum(["current", "replaced", "overruled"]),
+  /** Null if this revision was a deletion. */
+  spec: z.record(z.string(), z.unknown()).nullable(),
+});
+
+const resourceHistorySchema = z.object({ items: z.array(resourceRevisionSchema) });
+const undoShape = {
+  to: z.string().min(1).max(32).optional().describe("The number or id of the revision to go back to"),
+};
+
+/** What the standard verbs need. `name` in a right stands for the resource's name. */
+export type ResourceRights = Readonly<Record<"list" | "get" | "save" | "delete", Right>>;
+
+type Details = Partial<Omit<ProcedureDefinition, "http" | "input" | "name" | "output">> & {
+  readonly http?: Partial<HttpBinding>;
+};
+
+export interface ResourceDeclaration<
+  Kind extends string,
+  Spec extends z.ZodObject,
+  Shown extends z.ZodType,
+  Key extends string,
+  Verb extends ResourceVerb,
+> {
+  /** Such as `views`. It is signed, and names the procedures and the backup part, so it must never change. */
+  readonly kind: Kind;
+  /** Such as `view`. */
+  readonly noun: string;
+  /** What users save. It must accept its own output. */
+  readonly spec: Spec;
+  /** Reads a stored spec, if that needs more tolerance than ignoring unknown fields at the top. */
+  readonly stored?: z.ZodObject;
+  /** What users read. By default, the spec. */
+  readonly shown?: Shown;
+  /** The fields that identify one, by default `name`. A setting that the mesh has only once has none. */
+  readonly key?: readonly Key[];
+  /** The most that a mesh can have. */
+  readonly limit: number;
+  /** By default `/api/v2/KIND`. The fields of the key follow it. */
+  readonly path?: string;
+  /** Its page in the web UI, by default `KIND`. */
+  readonly page?: string;
+  /** By default, the verbs `list`, `get`, `update` and `delete` of a resource called `KIND`. */
+  readonly rights?: Partial<ResourceRights>;
+  /** By default `configuration`. */
+  readonly changes?: ChangeKind;
+  /** By default all. A kind leaves one out if it has a procedure of its own for that. */
+  readonly verbs?: readonly Verb[];
+  /** Changes to the definitions of the standard procedures. */
+  readonly details?: Partial<Record<ResourceVerb, Details>>;
+  /** Replaces each id of a node in a spec. Backups find a node's successor with it, and home files use names. */
+  mapNodes?(this: void, spec: z.output<Spec>, replace: (node: NodeId) => NodeId): z.output<Spec>;
+}
+
+type Standard<Name extends string, Input extends z.ZodObject, Output extends z.ZodType> = ProcedureDefinition<
+  Input,
+  Output
+> &
+  Named<Name>;
+
+export interface StandardProcedures<
+  Kind extends string,
+  Spec extends z.ZodObject,
+  Shown extends z.ZodType,
+  Key extends z.ZodRawShape,
+> {
+  readonly list: Standard<`${Kind}.list`, Strict<{}>, z.ZodObject<{ items: z.ZodArray<Shown> }>>;
+  readonly get: Standard<`${Kind}.get`, Strict<Key>, Shown>;
+  readonly set: Standard<`${Kind}.set`, Spec, Shown>;
+  readonly delete: Standard<`${Kind}.delete`, Strict<Key>, z.ZodNull>;
+  readonly history: Standard<`${Kind}.history`, Strict<Key>, typeof resourceHistorySchema>;
+  readonly undo: Standard<`${Kind}.undo`, Strict<Key & typeof undoShape>, typeof resourceRevisionSchema>;
+}
+
+type Strict<Shape extends z.ZodRawShape> = z.ZodObject<Shape, z.core.$strict>;
+
+/** A declared kind, as the store, `pictl` and the page read it. */
+export interface ResourceKind<Spec extends object = object, Shown = unknown> {
+  readonly kind: string;
+  readonly noun: string;
+  readonly spec: z.ZodObject & z.ZodType<Spec>;
+  readonly stored?: z.ZodObject | undefined;
+  readonly shown: z.ZodType<Shown>;
+  readonly key: readonly string[];
+  readonly limit: number;
+  readonly page: string;
+  readonly rights: ResourceRights;
+  readonly procedures: Partial<Record<ResourceVerb, ProcedureDefinition>>;
+  mapNodes?(this: void, spec: Spec, replace: (node: NodeId) => NodeId): Spec;
+  /** The name of a spec or of a procedure's input: the fields of its key, joined by slashes. Without a key, it is the kind. */
+  nameOf(this: void, fields: object): string;
+}
+
+export type DefinedResource<
+  Kind extends string,
+  Spec extends z.ZodObject,
+  Shown extends z.ZodType,
+  Key extends keyof Spec["shape"] & string,
+  Verb extends ResourceVerb,
+> = Omit<ResourceKind<z.output<Spec>, z.output<Shown>>, "procedures" | "spec"> & {
+  readonly spec: Spec;
+  readonly procedures: Pick<StandardProcedures<Kind, Spec, Shown, Pick<Spec["shape"], Key>>, Verb>;
+};
+
+/**
+ * Declares something that people configure. The contract exports the result, and each of its `procedures`.
+ *
+ * @example defineResource({ kind: "notes", noun: "note", limit: 50, spec: z.strictObject({ name, text }) })
+ */
+export function defineResource<
+  const Kind extends string,
+  Spec extends z.ZodObject,
+  Shown extends z.ZodType = z.ZodObject<Spec["shape"]>,
+  const Key extends keyof Spec["shape"] & string = keyof Spec["shape"] & "name",
+  const Verb extends ResourceVerb = ResourceVerb,
+>(
+  declaration: ResourceDeclaration<Kind, Spec, Shown, Key, Verb>,
+): DefinedResource<Kind, Spec, Shown, Key, Verb> {
+  const { details, kind, page = kind, spec, verbs = VERBS } = declaration;
+  const key: readonly string[] = declaration.key ?? ["name"];
+  const shown = declaration.shown ?? z.object(spec.shape);
+  const rights = { ...defaultRights(kind, key), ...declaration.rights };
+  const standard = standardDefinitions({ ...declaration, key, rights, shown });
+  const procedures = verbs.map((verb) => {
+    const { http, ...definition } = standard[verb]();
+    const changed = { ...definition, ...details?.[verb], http: { ...http, ...details?.[verb]?.http } };
+    return [verb, procedure({ ...changed, name: `${kind}.${verb}` })];
+  });
+  const nameOf = (fields: object): string =>
+    key.length === 0 ? kind : key.map((field) => String(Reflect.get(fields, field))).join("/");
+  const defined = {
+    ...declaration,
+    key,
+    page,
+    rights,
+    shown,
+    nameOf,
+    procedures: Object.fromEntries(procedures),
+  };
+  return defined as DefinedResource<Kind, Spec, Shown, Key, Verb>;
+}
+
+function defaultRights(resource: Resource, [field, ...more]: readonly string[]): ResourceRights {
+  const byName = field !== undefined && more.length === 0 ? { name: field } : {};
+  return {
+    list: { verb: "list", resource },
+    get: { verb: "get", resource, ...byName },
+    save: { verb: "update", resource, ...byName },
+    delete: { verb: "delete", resource, ...byName },
+  };
+}
+
+type Definition = Omit<ProcedureDefinition, "effect" | "name"> & { readonly http: HttpBinding };
+
+/** Functions, because each schema takes memory in an idle peer. */
+function standardDefinitions({
+  changes = "configuration",
+  key,
+  kind,
+  noun,
+  path = `/api/v2/${kind}`,
+  rights,
+  shown,
+  spec,
+}: Pick<ResourceKind, "key" | "kind" | "noun" | "rights" | "shown"> & {
+  readonly changes?: ChangeKind;
+  readonly path?: string;
+  readonly spec: z.ZodObject;
+}): Record<ResourceVerb, () => Definition> {
+  const keyShape = Object.fromEntries(key.map((field) => [field, spec.shape[field] as z.ZodType]));
+  const input = z.strictObject(keyShape);
+  const own = [path, ...key.map((field) => `{${field}}`)].join("/");
+  const one = `${key.length === 0 ? "the" : /^[aeiou]/.test(noun) ? "an" : "a"} ${noun}`;
+  const change = { changes, isRevised: true, right: rights.save } as const;
+  return {
+    list: () => ({
+      summary: `List the ${noun}s`,
+      input: z.strictObject({}),
+      output: z.object({ items: z.array(shown) }),
+      right: rights.list,
+      http: { method: "GET", path },
+    }),
+    get: () => ({
+      summary: `Show ${one}`,
+      input,
+      output: shown,
+      right: rights.get,
+      isRevised: true,
+      errors: ["NOT_FOUND"],
+      http: { method: "GET", path: own },
+    }),
+    set: () => ({
+      ...change,
+      summary: key.length === 0 ? `Set ${one}` : `Create or replace ${one}`,
+      input: spec,
+      output: shown,
+      errors: ["RESOURCE_EXHAUSTED"],
+      http: { method: "PUT", path: own },
+    }),
+    delete: () => ({
+      ...change,
+      summary: `Delete ${one}`,
+      input,
+      output: z.null(),
+      right: rights.delete,
+      errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+      http: { method: "DELETE", path: own },
+    }),
+    history: () => ({
+      summary: `List the latest revisions of ${one}, newest first`,
+      input,
+      output: resourceHistorySchema,
+      right: rights.get,
+      errors: ["NOT_FOUND"],
+      http: { method: "GET", path: `${own}/history` },
+    }),
+    undo: () => ({
+      ...change,
+      summary: `Undo the last change of ${one}, or go back to an earlier revision`,
+      description: "The earlier state is stored as a new revision, so a second undo reverts the first.",
+      input: z.strictObject({ ...keyShape, ...undoShape }),
+      output: resourceRevisionSchema,
+      returns: "The new revision",
+      errors: ["NOT_FOUND", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],
+      http: { method: "POST", path: `${own}/undo` },
+    }),
+  };
+}

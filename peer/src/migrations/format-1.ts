@@ -1,42 +1,81 @@
 // From the directories of 0.4.0 and earlier to format 1. Each feature rewrites its own files.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { migrate as migrateAlerts } from "@pi-controller/alerts/migrations";
-import { migrate as migrateBackups } from "@pi-controller/backups/migrations";
+import * as alerts from "@pi-controller/alerts/migrations";
+import * as backups from "@pi-controller/backups/migrations";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { migrate as migrateDevices } from "@pi-controller/devices/migrations";
+import * as devices from "@pi-controller/devices/migrations";
 import { migrate as migrateDocuments } from "@pi-controller/document/migrations";
-import type { MigrationContext } from "@pi-controller/feature/migration";
+import type { FormerFile, ImportContext, MigrationContext } from "@pi-controller/feature/migration";
+import { EditDatabase } from "@pi-controller/feature/resources";
 import { stateIn } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
-import { migrate as migrateRules } from "@pi-controller/rules/migrations";
-import { ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
+import * as rules from "@pi-controller/rules/migrations";
+import { type Clock, ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import type { Manifest } from "@pi-controller/schema";
+import * as views from "@pi-controller/views/migrations";
 import { ownVault } from "../member/own-seal.ts";
-import { ACCEPTED, DOCUMENTS } from "../storage/data-directory.ts";
+import { ACCEPTED, DOCUMENTS, RESOURCES } from "../storage/data-directory.ts";
 
 /** Release 0.1.0 had these in place of `accepted-signatures`. */
 const DIGEST_FILES = ["accepted-flag-signatures", "accepted-deployment-signatures"];
 
-/** The files that format 1 no longer has. */
-export const FORMER_FILES: readonly string[] = [...DIGEST_FILES, "document-clocks"];
+export interface MigrateComponents {
+  readonly clock: Pick<Clock, "now">;
+  readonly keys: KeyCipher;
+  readonly logger: Logger;
+}
 
-export async function migrateToFormat1(directory: string, keys: KeyCipher, logger: Logger): Promise<void> {
+interface FeatureMigration {
+  migrate(context: ImportContext & MigrationContext<Manifest>): Promise<void>;
+  readonly formerFiles?: readonly FormerFile[];
+}
+
+/** In the order in which they run. */
+const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
+  [manifests.devices, devices],
+  [manifests.rules, rules],
+  [manifests.alerts, alerts],
+  [manifests.backups, backups],
+  [manifests.views, views],
+];
+
+/** The files that format 1 no longer has. */
+export const FORMER_FILES: readonly string[] = [
+  ...DIGEST_FILES,
+  "document-clocks",
+  ...FEATURES.flatMap(([, { formerFiles = [] }]) => formerFiles).flatMap(({ name }) => [
+    name,
+    `${name}.spare`,
+  ]),
+];
+
+export async function migrateToFormat1(
+  directory: string,
+  { clock, keys, logger }: MigrateComponents,
+): Promise<void> {
   const { privateKey } = await loadOrCreateIdentity(directory, keys);
-  function contextOf<Declared extends Manifest>(manifest: Declared): MigrationContext<Declared> {
-    const { vaultSubject } = manifest;
-    const options = {
+  const stateOf = (declared: Pick<Manifest, "stateFiles">, subject: string | undefined) =>
+    stateIn(directory, declared, {
       logger,
-      ...(vaultSubject !== undefined && { vault: ownVault(privateKey, vaultSubject) }),
-    };
-    return { logger, paths: statePaths(manifest, directory), state: stateIn(directory, manifest, options) };
-  }
+      ...(subject !== undefined && { vault: ownVault(privateKey, subject) }),
+    });
+  const openFormer: ImportContext["openFormer"] = ({ name, sealedWith }, format) => {
+    const file = { name, backup: { omitted: "derived" }, ifLost: "", whenFull: "refuse" } as const;
+    const stateFiles = { file: sealedWith === undefined ? file : { ...file, isSealed: true as const } };
+    return stateOf({ stateFiles }, sealedWith).open("file" as never, format);
+  };
   await migrateDocuments(join(directory, DOCUMENTS), logger);
-  await migrateDevices(contextOf(manifests.devices));
-  await migrateRules(contextOf(manifests.rules));
-  await migrateAlerts(contextOf(manifests.alerts));
-  await migrateBackups(contextOf(manifests.backups));
+  const ownEdits = new EditDatabase({ clock, logger }, join(directory, RESOURCES));
+  try {
+    for (const [manifest, feature] of FEATURES) {
+      const own = { paths: statePaths(manifest, directory), state: stateOf(manifest, manifest.vaultSubject) };
+      await feature.migrate({ ...own, logger, openFormer, ownEdits });
+    }
+  } finally {
+    await ownEdits.stop();
+  }
   await mergeDigestFiles(directory);
   for (const name of FORMER_FILES) await rm(join(directory, name), { force: true });
 }

@@ -1,13 +1,14 @@
 // Brings a data directory to this version's format, forwards after an upgrade and backwards after a rollback.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Clock, errorMessage, type KeyCipher, type Logger } from "@pi-controller/runtime";
+import { errorMessage, type Logger } from "@pi-controller/runtime";
 import { MeshError, storageAdvice } from "@pi-controller/schema";
 import { MIGRATION_JOURNAL, TRUST } from "../storage/data-directory.ts";
 import { problemOfError } from "../storage/disk-problem.ts";
 import type { MemoryDirectory } from "../storage/memory-directory.ts";
 import { buildDateMs } from "../version.ts";
 import { FORMAT, mendFormat, readFormat, writeFormat } from "./format.ts";
+import type { MigrateComponents } from "./format-1.ts";
 
 /** A peer that has nothing to migrate never loads it. */
 const loadKeptCopy = () => import("./kept-copy.ts");
@@ -49,12 +50,6 @@ export async function checkFormat(
   return false;
 }
 
-export interface MigrateComponents {
-  readonly clock: Pick<Clock, "now">;
-  readonly keys: KeyCipher;
-  readonly logger: Logger;
-}
-
 /** Rewrites an older directory, and keeps a copy of the old files. @throws MeshError; the old files then still count */
 export async function migrate(dataDir: string, { clock, keys, logger }: MigrateComponents): Promise<void> {
   // A node without a mesh has stored nothing but its identity.
@@ -66,7 +61,7 @@ export async function migrate(dataDir: string, { clock, keys, logger }: MigrateC
   const upgradedAtMs = Math.max(clock.now(), buildDateMs());
   try {
     await withKeptCopy(dataDir, { format, formerNames: FORMER_FILES, upgradedAtMs }, async () => {
-      await migrateToFormat1(dataDir, keys, logger);
+      await migrateToFormat1(dataDir, { clock, keys, logger });
       await writeFormat(dataDir);
     });
   } catch (error) {

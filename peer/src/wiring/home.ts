@@ -167,7 +167,7 @@ function nameReferences(
     views: views.renameDevice,
     grants: async (...request) => (await load()).renameGrants(components, ...request),
     using: async (name) => ({
-      views: await views.showsDevice(name),
+      views: views.showsDevice(name),
       ...(await load()).grantsNaming(components, name),
     }),
   };

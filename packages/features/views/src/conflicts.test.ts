@@ -1,61 +1,17 @@
-import { LostEdits } from "@pi-controller/feature/lost-edits";
-import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { rulesAllow } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import {
-  deleteTablet,
-  deleteView,
-  getView,
-  listTablets,
-  listViews,
-  pairTablet,
-  setView,
-  type ViewItem,
-} from "./contract/index.ts";
+import { deleteTablet, getView, pairTablet, setView, type ViewItem, views } from "./contract/index.ts";
 import { startHome } from "./mesh.fixture.ts";
-import { viewsCollection } from "./records.ts";
 
-describeResourceContract("a view", async () => {
-  const { mesh } = await startHome(["a", "b", "c"]);
-  return {
-    mesh,
-    save: (at, variant) =>
-      variant === undefined
-        ? mesh.call(deleteView, { name: "hall" }, { at })
-        : mesh.call(setView, { name: "hall", displayName: `${variant}`, items: ["lamp"] }, { at }),
-    async read(at) {
-      const [view] = (await mesh.call(listViews, {}, { at })).items;
-      return view && (Number(view.displayName) as Variant);
-    },
-    conflicts: async (at) => (await mesh.peer(at).features.views.conflicts?.()) ?? [],
-  };
-});
-
-describeResourceContract("a tablet", async () => {
-  const { mesh } = await startHome(["a", "b", "c"]);
-  const name = "kitchen";
-  for (const variant of [1, 2, 3, 4]) await mesh.call(setView, { name: `view${variant}`, items: ["lamp"] });
-  await mesh.clock.advance(1_000);
-  const variantOf = (tablet: object | null | undefined) =>
-    tablet && "view" in tablet ? (Number(String(tablet.view).at(-1)) as Variant) : undefined;
-  const read = async (at: string) => variantOf((await mesh.begin(listTablets, {}, { at })).items[0]);
-  async function save(at: string, variant: Variant): Promise<void> {
-    if ((await read(at)) !== undefined) await mesh.begin(deleteTablet, { name }, { at });
-    if (variant !== undefined)
-      await mesh.begin(pairTablet, { name, view: `view${variant}`, code: "CODE" }, { at });
-  }
-  return {
-    mesh,
-    read: (at) => mesh.run(read(at)),
-    save: (at, variant) => mesh.run(save(at, variant)),
-    // A lost pairing has no button: the user pairs the tablet again.
-    conflicts: async (at) =>
-      ((await mesh.peer(at).features.views.conflicts?.()) ?? []).map((conflict) => ({
-        ...conflict,
-        restore: conflict.restore ?? (() => save(at, variantOf(conflict.lost.content))),
-      })),
-  };
-});
+describeKind(views, async () => ({
+  mesh: (await startHome()).mesh,
+  specs: [
+    { name: "hall", items: ["lamp"] },
+    { name: "hall", items: ["door"] },
+    { name: "hall", items: [] },
+  ],
+}));
 
 async function withTablet() {
   const { devices, mesh } = await startHome();
@@ -109,14 +65,6 @@ describe("after a split", () => {
     await mesh.call(deleteTablet, { name: "kitchen" }, { at: "b" });
     mesh.heal();
     expect(await conflicts()).toMatchObject([{ kind: "tablet", restore: undefined }]);
-  });
-
-  it("a forged lost edit takes nothing from a tablet", async () => {
-    const { mesh, operable } = await withTablet();
-    const record = { name: "hall", version: 1, content: '{"name":"hall","items":[]}', signature: "forged" };
-    const edits = new LostEdits({ documents: mesh.node("b").documents, now: () => 0 }, viewsCollection);
-    await mesh.run(edits.add({ id: "forged", key: "hall", version: 1, record }));
-    expect(await operable()).toEqual(["lamp", "door", "cellar"]);
   });
 
   it("a conflict gets a new key when the winner is edited", async () => {

@@ -1,5 +1,3 @@
-import "./restoring.ts";
-import "./service.ts";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { viewsFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";

@@ -3,7 +3,6 @@ import { DAY_MS, rulesAllow } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { deleteTablet, deleteView, pairTablet, setView } from "./contract/index.ts";
 import { startHome } from "./mesh.fixture.ts";
-import { tabletsCollection } from "./records.ts";
 
 const request = { name: "kitchen", view: "hall", code: "CODE" };
 
@@ -81,16 +80,6 @@ it("obeys only the restrictions of a view whose signature lapsed while the node 
   mesh.removeUser("ann");
   await mesh.start("b");
   expect([await allowed("get"), await allowed("update")]).toEqual([["lamp"], []]);
-});
-
-it("refuses a removed tablet whose old record is written back", async () => {
-  const { allowed, mesh } = await paired();
-  const published = mesh.node("a").documents.mesh.collection(tabletsCollection);
-  const old = published.all();
-  await mesh.call(deleteTablet, { name: "kitchen" });
-  await allowed("get");
-  for (const record of old) await mesh.run(published.put(record.name, record));
-  expect(await allowed("get")).toBeUndefined();
 });
 
 it("obeys a removal whose signature lapsed while the node was off", async () => {

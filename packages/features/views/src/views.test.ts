@@ -10,19 +10,9 @@ import {
   storedViewSchema,
 } from "./contract/index.ts";
 import { startHome } from "./mesh.fixture.ts";
-import { viewsCollection } from "./records.ts";
 
 const hall = { name: "hall", items: ["lamp", "door", { chart: ["door", "cellar.humidity"] }] };
 const withoutDoor = ["lamp", { chart: ["cellar.humidity"] }];
-
-it("shows a view on a node that was off when it was saved", async () => {
-  const { mesh } = await startHome();
-  await mesh.stop("b");
-  await mesh.call(setView, hall);
-  await mesh.start("b");
-  await mesh.clock.advance(1_000);
-  expect(await mesh.call(listViews, {}, { at: "b" })).toEqual({ items: [hall] });
-});
 
 it("gives a family member only their own views, with the devices that they may see", async () => {
   const { mesh } = await startHome();
@@ -84,15 +74,6 @@ it("saves a view whose device is lost, with a warning", async () => {
   await mesh.call(setView, hall);
   devices.delete("lamp");
   expect((await mesh.call(setView, hall)).warnings).toEqual(["there is no device named lamp"]);
-});
-
-it("ignores a change that no user has signed, also after a restart", async () => {
-  const { mesh } = await startHome();
-  await mesh.call(setView, hall);
-  const forged = { name: "hall", version: Number.MAX_SAFE_INTEGER, content: null, signature: "forged" };
-  await mesh.run(mesh.node("b").documents.mesh.collection(viewsCollection).put("hall", forged));
-  await mesh.restart("a");
-  expect(await mesh.call(listViews, {})).toEqual({ items: [hall] });
 });
 
 it("stores the largest view", async () => {

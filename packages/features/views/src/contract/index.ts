@@ -1,5 +1,6 @@
 import { deviceNameSchema, tileLabelsSchema } from "@pi-controller/device-model";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { displayNameSchema, dnsLabelSchema, nodeIdSchema, userNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -66,54 +67,35 @@ const viewSchema = storedViewSchema.extend({
 });
 export type View = z.infer<typeof viewSchema>;
 
-const path = "/api/v2/views";
-
-export const listViews = procedure({
-  name: "views.list",
-  summary: "List the views, which arrange tiles and charts",
-  description: "Without the right to get views, you get only your own, with the devices that you may see.",
-  input: z.strictObject({}),
-  output: z.object({ items: z.array(viewSchema) }),
-  right: { verb: "list", resource: "devices", anyName: true },
-  http: { method: "GET", path, fromOtherNodes: true },
+export const views = defineResource({
+  kind: "views",
+  noun: "view",
+  limit: MAX_VIEWS,
+  spec: viewSpecSchema,
+  stored: storedViewSchema,
+  shown: viewSchema,
+  rights: { list: { verb: "list", resource: "devices", anyName: true } },
+  details: {
+    list: {
+      summary: "List the views, which arrange tiles and charts",
+      description:
+        "Without the right to get views, you get only your own, with the devices that you may see.",
+      http: { fromOtherNodes: true },
+    },
+    set: {
+      description:
+        "You also need the rights to see its devices, and to operate those whose tiles are not read-only.",
+    },
+  },
 });
-
-export const getView = procedure({
-  name: "views.get",
-  summary: "Show a view",
-  input: z.strictObject({ name }),
-  output: viewSchema,
-  right: { verb: "get", resource: "views", name: "name" },
-  isRevised: true,
-  errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${path}/{name}` },
-});
-
-export const setView = procedure({
-  name: "views.set",
-  summary: "Create or replace a view",
-  description:
-    "You also need the rights to see its devices, and to operate those whose tiles are not read-only.",
-  input: viewSpecSchema,
-  output: viewSchema,
-  right: { verb: "update", resource: "views", name: "name" },
-  changes: "configuration",
-  isRevised: true,
-  errors: ["RESOURCE_EXHAUSTED"],
-  http: { method: "PUT", path: `${path}/{name}` },
-});
-
-export const deleteView = procedure({
-  name: "views.delete",
-  summary: "Delete a view",
-  input: z.strictObject({ name }),
-  output: z.null(),
-  right: { verb: "delete", resource: "views", name: "name" },
-  changes: "configuration",
-  isRevised: true,
-  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "DELETE", path: `${path}/{name}` },
-});
+export const {
+  list: listViews,
+  get: getView,
+  set: setView,
+  delete: deleteView,
+  history: getViewHistory,
+  undo: undoView,
+} = views.procedures;
 
 export const MAX_TABLETS = 50;
 
@@ -131,16 +113,29 @@ const tabletSchema = z.object({
 });
 export type Tablet = z.infer<typeof tabletSchema>;
 
-const tabletsPath = "/api/v2/tablets";
+const pairingSchema = z.object({ name: tabletName, view: name, keyHash: z.string().max(64) });
+export type Pairing = z.infer<typeof pairingSchema>;
 
-export const listTablets = procedure({
-  name: "tablets.list",
-  summary: "List the wall tablets",
-  input: z.strictObject({}),
-  output: z.object({ items: z.array(tabletSchema) }),
-  right: { verb: "list", resource: "tablets" },
-  http: { method: "GET", path: tabletsPath },
+const mayList = { verb: "list", resource: "tablets" } as const;
+const mayPair = { verb: "create", resource: "tablets" } as const;
+
+/** Only its code proves that a tablet is in the right hands, so nothing but pairing saves one. */
+export const tablets = defineResource({
+  kind: "tablets",
+  noun: "tablet",
+  limit: MAX_TABLETS,
+  spec: pairingSchema,
+  shown: tabletSchema,
+  page: "views",
+  rights: { list: mayList, get: mayList, save: mayPair },
+  changes: "credentials",
+  verbs: ["list", "delete", "history"],
+  details: {
+    list: { summary: "List the wall tablets" },
+    delete: { summary: "Remove a wall tablet, which logs it out", announcement: "removed a wall tablet" },
+  },
 });
+export const { list: listTablets, delete: deleteTablet, history: getTabletHistory } = tablets.procedures;
 
 export const pairTablet = procedure({
   name: "tablets.pair",
@@ -154,21 +149,9 @@ export const pairTablet = procedure({
     node: nodeIdSchema.optional().describe("The node that the tablet names, if it is another one"),
   }),
   output: tabletSchema,
-  right: { verb: "create", resource: "tablets" },
+  right: mayPair,
   changes: "credentials",
   announcement: "paired a wall tablet",
   errors: ["ALREADY_EXISTS", "NOT_FOUND", "RESOURCE_EXHAUSTED"],
-  http: { method: "POST", path: tabletsPath, status: 201 },
-});
-
-export const deleteTablet = procedure({
-  name: "tablets.delete",
-  summary: "Remove a wall tablet, which logs it out",
-  input: z.strictObject({ name: tabletName }),
-  output: z.null(),
-  right: { verb: "delete", resource: "tablets", name: "name" },
-  changes: "credentials",
-  announcement: "removed a wall tablet",
-  errors: ["NOT_FOUND"],
-  http: { method: "DELETE", path: `${tabletsPath}/{name}` },
+  http: { method: "POST", path: "/api/v2/tablets", status: 201 },
 });

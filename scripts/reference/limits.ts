@@ -42,7 +42,6 @@ import * as runtime from "../../packages/features/deployments/src/runtime/spec.t
 import * as objects from "../../packages/features/deployments/src/store/object-store.ts";
 import * as devices from "../../packages/features/devices/src/contract/settings.ts";
 import * as flags from "../../packages/features/flags/src/contract/schemas.ts";
-import * as flagHistory from "../../packages/features/flags/src/history.ts";
 import * as historySeries from "../../packages/features/history/src/contract/series.ts";
 import * as historyPeriod from "../../packages/features/history/src/period.ts";
 import * as historyLayout from "../../packages/features/history/src/store/layout.ts";
@@ -218,8 +217,6 @@ export const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, 
     ["Flags", count(flags.MAX_FLAGS)],
     ["Overrides of a flag", count(flags.MAX_OVERRIDES)],
     ["A flag with its description and overrides, as JSON", bytes(flags.MAX_FLAG_BYTES)],
-    ["Earlier revisions that are kept, of all flags together", count(flagHistory.MAX_EARLIER_REVISIONS)],
-    ["Deleted flags that can be restored", count(flagHistory.MAX_DELETED_FLAGS)],
   ],
   "Backups and upgrades": [
     ["A backup of the mesh", bytes(backupFile.MAX_BACKUP_CHARACTERS)],

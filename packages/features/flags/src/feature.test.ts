@@ -1,7 +1,9 @@
 import { successorsAmong } from "@pi-controller/feature/backup";
-import { describe, expect, it, vi } from "vitest";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
+import { describe, expect, it } from "vitest";
 import {
   deleteFlag,
+  flags,
   getFlag,
   getFlagHistory,
   getFlagValue,
@@ -14,14 +16,12 @@ import {
   undoFlag,
   watchFlags,
 } from "./contract/index.ts";
-import { digestOf, HISTORY_LENGTH, keyOf, revisionsCollection } from "./revision.ts";
 import { FlagsMesh, type FlagsPeer } from "./testing/flags.fixture.ts";
 
 const name = "watering.minutes";
 const mayWriteFlags = [{ verbs: ["*" as const], resources: ["flags"] }];
 
 const valuesAt = async (peer: FlagsPeer) => (await peer.call(getFlagValues, {})).values;
-const recordsAt = (peer: FlagsPeer) => peer.documents.mesh.collection(revisionsCollection);
 
 async function historyAt(peer: FlagsPeer): Promise<unknown[]> {
   const { items } = await peer.call(getFlagHistory, { name });
@@ -39,17 +39,6 @@ async function twoPeers(): Promise<{ mesh: FlagsMesh; a: FlagsPeer; b: FlagsPeer
 function connect(mesh: FlagsMesh): Promise<void> {
   mesh.heal();
   return mesh.clock.advance(5_000);
-}
-
-/** Only `a` has accepted the flag's two revisions. The second one adds an override for `b`. */
-async function withLapsedFlag(): ReturnType<typeof twoPeers> {
-  const { mesh, a, b } = await twoPeers();
-  mesh.grant("otto", mayWriteFlags);
-  await a.call(setFlag, { name, value: 1 }, mesh.caller({ user: "otto" }));
-  await a.call(overrideFlag, { name, labels: "room=garden", value: 2 }, mesh.caller({ user: "otto" }));
-  mesh.grant("otto", []);
-  await connect(mesh);
-  return { mesh, a, b };
 }
 
 describe("flag changes", () => {
@@ -102,7 +91,6 @@ describe("flag history", () => {
       await (value % 3 === 0 ? a : b).call(setFlag, { name, value });
       await mesh.clock.advance(1_000);
     }
-    expect(recordsAt(a).all()).toHaveLength(HISTORY_LENGTH);
     expect((await historyAt(a)).at(-1)).toEqual([16, 16, "replaced"]);
     await expect(a.call(undoFlag, { name, to: "15" })).rejects.toThrow("Revision 15 is not in the history");
   });
@@ -152,133 +140,26 @@ describe("after a partition", () => {
     await b.call(undoFlag, { name, to: lost.revisionId });
     expect(await valuesAt(b)).toMatchObject({ [name]: 1 });
   });
-
-  it("the side with more changes wins", async () => {
-    const { mesh, a, b } = await twoPeers();
-    await a.call(setFlag, { name, value: 1 });
-    await a.call(setFlag, { name, value: 2 });
-    await mesh.clock.advance(1_000);
-    await b.call(setFlag, { name, value: 3 });
-    await connect(mesh);
-    await b.call(undoFlag, { name, to: "1" });
-    expect(await historyAt(b)).toEqual([
-      [3, 1, "current"],
-      [2, 2, "replaced"],
-      [1, 3, "overruled"],
-      [1, 1, "replaced"],
-    ]);
-  });
 });
 
-describe("flag revisions", () => {
-  it("are ignored if they were altered, or signed without the required right", async () => {
-    const { mesh, a } = await twoPeers();
-    await a.call(setFlag, { name, value: 1 });
-    const [record = { text: "", signature: "" }] = recordsAt(a).all();
-    const content = { ...JSON.parse(record.text), number: 2 ** 52, definition: null };
-    const text = JSON.stringify(content);
-    mesh.grant("nemo", []);
-    const unauthorized = { text, signature: `nemo/${digestOf({ text })}` };
-    await mesh.run(
-      Promise.all([
-        recordsAt(a).put(keyOf(content), unauthorized),
-        recordsAt(a).put(keyOf({ ...content, number: 2 }), {
-          ...record,
-          text: JSON.stringify({ ...content, number: 2 }),
-        }),
-        recordsAt(a).put("malformed", { text: "{", signature: "" }),
-      ]),
-    );
-    expect(await a.call(listFlags, {})).toMatchObject({ items: [{ value: 1 }], unverified: [name] });
-    expect(await a.call(setFlag, { name, value: 2, force: true })).toMatchObject({ revision: 3 });
-    expect(await a.call(listFlags, {})).toMatchObject({ unverified: [] });
-  });
-
-  it("block unforced changes on a new node that cannot verify them", async () => {
-    const { mesh, a, b } = await withLapsedFlag();
-    for (const change of [() => b.call(setFlag, { name, value: 3 }), () => b.call(deleteFlag, { name })]) {
-      await expect(change()).rejects.toThrow("cannot verify the last change");
-    }
-    await b.call(setFlag, { name, value: 3, force: true });
-    await mesh.clock.advance(1_000);
-    expect(await historyAt(a)).toEqual([
-      [3, 3, "current"],
-      [2, 1, "replaced"],
-      [1, 1, "replaced"],
-    ]);
-    await a.call(undoFlag, { name });
-    await mesh.clock.advance(1_000);
-    expect(await valuesAt(b)).toEqual({ [name]: 2 });
-  });
-
-  it("stay in other nodes' history until they age out, even if a new node rejects them", async () => {
-    const { mesh, a, b } = await withLapsedFlag();
-    await a.call(signFlags, {});
-    await mesh.clock.advance(1_000);
-    await b.call(setFlag, { name, value: 4 });
-    await mesh.clock.advance(1_000);
-    expect(await historyAt(a)).toHaveLength(3);
-    for (let value = 5; value <= 12; value++) await b.call(setFlag, { name, value });
-    expect(recordsAt(b).all()).toHaveLength(HISTORY_LENGTH);
-  });
-
-  it("are not rechecked after a rejection until users or rights change", async () => {
-    const { mesh, b } = await withLapsedFlag();
-    const onChange = vi.fn();
-    b.feature.observe(onChange);
-    await mesh.clock.advance(30_000);
-    expect(onChange).not.toHaveBeenCalled();
-    mesh.grant("otto", mayWriteFlags);
-    await mesh.clock.advance(1_000);
-    expect(onChange).toHaveBeenCalled();
-  });
-
-  it("are accepted once the node learns that their author has the right", async () => {
-    const { mesh, a, b } = await twoPeers();
-    mesh.grant("otto", mayWriteFlags);
-    await a.call(setFlag, { name, value: 1 }, mesh.caller({ user: "otto" }));
-    mesh.grant("otto", []);
-    await connect(mesh);
-    expect(await valuesAt(b)).toEqual({});
-    mesh.grant("otto", mayWriteFlags);
-    expect(await valuesAt(b)).toEqual({ [name]: 1 });
-  });
-
-  it("with lapsed signatures stay valid on old nodes, and can be re-signed for new ones", async () => {
-    const { mesh, a, b } = await twoPeers();
-    mesh.grant("otto", mayWriteFlags);
-    await a.call(setFlag, { name, value: 1 }, mesh.caller({ user: "otto" }));
-    await a.call(setFlag, { name: "gone", value: 1 });
-    await a.call(deleteFlag, { name: "gone" }, mesh.caller({ user: "otto" }));
-    mesh.grant("otto", []);
-    await connect(mesh);
-    expect(await a.call(listFlags, {})).toMatchObject({ items: [{ name }], needSigning: ["gone", name] });
-    expect(await b.call(listFlags, {})).toMatchObject({ needSigning: [], unverified: ["gone", name] });
-    expect(await a.call(signFlags, {})).toEqual({ signed: ["gone", name] });
-    await mesh.clock.advance(1_000);
-    expect(await b.call(listFlags, {})).toMatchObject({ items: [{ name, value: 1 }], unverified: [] });
-  });
+describeKind(flags, async () => {
+  const mesh = new FlagsMesh();
+  await mesh.add("a", "b");
+  const flag = (value: number) => ({ name, type: "number" as const, value, description: "", overrides: [] });
+  return { mesh, specs: [flag(1), flag(2), flag(3)] };
 });
 
-describe("the signed records of flags", () => {
-  const recordsOf = async (peer: FlagsPeer) => (await peer.feature.signedRecords?.[0]?.list()) ?? [];
-
-  it("ask only for the latest revision to be renewed", async () => {
-    const { a, b } = await withLapsedFlag();
-    for (const peer of [a, b]) {
-      expect((await recordsOf(peer)).filter(({ isObsolete }) => !isObsolete)).toMatchObject([
-        { description: `Flag ${name} = 1 (revision 2)`, problem: "right-lost" },
-      ]);
-    }
-  });
-
-  it("delete the flag only through its current revision", async () => {
-    const { mesh, a } = await withLapsedFlag();
-    const [earlier, current] = await recordsOf(a);
-    expect(earlier?.remove).toBeUndefined();
-    await mesh.run(Promise.resolve(current?.remove?.(mesh.caller())));
-    expect(await valuesAt(a)).toEqual({});
-  });
+it("signs the flags that are up for review, so that new nodes accept them", async () => {
+  const { mesh, a, b } = await twoPeers();
+  mesh.grant("otto", mayWriteFlags);
+  await a.call(setFlag, { name, value: 1 }, mesh.caller({ user: "otto" }));
+  mesh.users.removeAsStolen("otto");
+  await connect(mesh);
+  expect(await a.call(listFlags, {})).toMatchObject({ items: [{ name }], needSigning: [name] });
+  expect(await b.call(listFlags, {})).toMatchObject({ items: [], needSigning: [], unverified: [name] });
+  expect(await a.call(signFlags, {})).toEqual({ signed: [name] });
+  await mesh.clock.advance(1_000);
+  expect(await b.call(listFlags, {})).toMatchObject({ items: [{ name, value: 1 }], unverified: [] });
 });
 
 it("notifies a watcher on another node only when its own values change", async () => {

@@ -1,15 +1,14 @@
-import type { Feature, KnownNodes, MeshContext } from "@pi-controller/feature";
+import type { Feature, MeshContext } from "@pi-controller/feature";
+import { type ResourceContext, ResourceStore, withResources } from "@pi-controller/feature/resources";
+import { deleterByName } from "@pi-controller/feature/signing";
 import { nodesCollection } from "@pi-controller/roster";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import { flagsBackupPart } from "./backup-part.ts";
-import type { Flag } from "./contract/index.ts";
+import { type Flag, type FlagSpec, flags } from "./contract/index.ts";
 import type { FlagNode } from "./definition.ts";
-import { FlagEditor, type FlagEditorComponents } from "./flag-editor.ts";
-import { FlagStore } from "./flag-store.ts";
-import { readProcedures, writeProcedures } from "./procedures.ts";
-import { createSignedRevisions, type SignedRevisionsComponents } from "./signed-revisions.ts";
-import { existingFlags, flagView } from "./views.ts";
+import type { manifest } from "./manifest.ts";
+import { formerFlags } from "./migrations/index.ts";
+import { flagView, readProcedures, writeProcedures } from "./procedures.ts";
 
 export interface FlagsFeature extends Feature {
   /** All flags, in order of name. The caller checks the user's rights. */
@@ -18,43 +17,41 @@ export interface FlagsFeature extends Feature {
   readonly observe: (listener: () => void) => Unsubscribe;
 }
 
-export interface FlagsContext
-  extends Pick<MeshContext, "clock" | "documents" | "logger" | "now" | "random">,
-    Pick<SignedRevisionsComponents, "calls" | "signatures" | "trust">,
-    Pick<FlagEditorComponents, "events"> {
-  readonly nodes: Pick<KnownNodes, "all" | "nameOf" | "self">;
+export interface FlagsContext extends ResourceContext, Pick<MeshContext<typeof manifest>, "events"> {
   readonly roster: { get(id: NodeId): { readonly value: FlagNode } };
 }
 
+export interface FlagsPorts {
+  /** Takes a deleted flag's name out of all roles and token scopes, except those of one user. */
+  readonly endGrants: (name: string, exceptUser: string | undefined) => Promise<void>;
+}
+
 /** Typed settings for users' programs, with overrides by node or label. */
-export function flagsFeature(
-  context: FlagsContext,
-  ports: Pick<FlagEditorComponents, "endGrants">,
-): FlagsFeature {
+export function flagsFeature(context: FlagsContext, { endGrants }: FlagsPorts): FlagsFeature {
   const { clock, documents, events, nodes, roster } = context;
-  const { self } = nodes;
-  const revisions = createSignedRevisions(context);
-  const store = new FlagStore({
-    revisions,
-    document: documents.mesh,
-    onOverruled: ({ changedBy, name, number }) =>
-      events.emit("flags.change.overruled", { node: self, data: { name, revision: number, by: changedBy } }),
+  const store = new ResourceStore<FlagSpec, Flag>(context, flags, {
+    show: flagView,
+    async afterEdit({ after, name, revision }, call) {
+      const data = { name, revision, by: call.requester.userName };
+      const type = after === undefined ? "flags.flag.deleted" : "flags.flag.changed";
+      events.emit(type, { node: nodes.self, data, correlationId: call.correlationId });
+      if (after === undefined) await endGrants(name, deleterByName(call, "flags"));
+    },
+    onOverruled: ({ changedBy: by, name, revision }) =>
+      events.emit("flags.change.overruled", { node: nodes.self, data: { name, revision, by } }),
+    backup: { description: "Flags and their overrides" },
+    formerly: formerFlags,
   });
   const components = {
     clock,
-    revisions,
     store,
-    editor: new FlagEditor({ ...context, ...ports, self, store }),
-    nodeOf: (id: NodeId = self) => roster.get(id).value,
+    nodeOf: (id: NodeId = nodes.self) => roster.get(id).value,
     observeLabels: (listener: () => void) => documents.mesh.collection(nodesCollection).observe(listener),
   };
-  return {
+  return withResources([store], {
     procedures: [...readProcedures(components), ...writeProcedures(components)],
-    services: [store, revisions],
-    signedRecords: [revisions],
-    isInUse: () => existingFlags(store.current).length > 0,
-    backupParts: [flagsBackupPart(store, nodes)],
-    list: async () => existingFlags(await store.read()).map(flagView),
-    observe: (listener) => store.observe(listener),
-  };
+    isInUse: () => store.all().length > 0,
+    list: async () => store.all().map(flagView),
+    observe: (listener: () => void) => store.observe(listener),
+  });
 }

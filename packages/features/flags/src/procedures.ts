@@ -1,4 +1,12 @@
-import type { MeshContext, SignedRecord } from "@pi-controller/feature";
+import { hash } from "node:crypto";
+import type { MeshContext } from "@pi-controller/feature";
+import {
+  historyOf,
+  type ResourceStore,
+  type Revision,
+  type Stored,
+  undo,
+} from "@pi-controller/feature/resources";
 import {
   type CallContext,
   type Implementation,
@@ -10,26 +18,11 @@ import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import * as contract from "./contract/index.ts";
 import { type FlagNode, overrideFor, withOverride, withoutOverride, withUpdate } from "./definition.ts";
-import type { Edit, FlagEditor } from "./flag-editor.ts";
-import type { FlagStore } from "./flag-store.ts";
-import { type History, undoTarget } from "./history.ts";
-import { keyOf } from "./revision.ts";
-import type { SignedRevisions } from "./signed-revisions.ts";
-import {
-  existingFlags,
-  flagView,
-  historyEntry,
-  historyView,
-  requireFlag,
-  requireHistory,
-  unverifiedNames,
-  valuesFor,
-} from "./views.ts";
+
+type FlagStore = ResourceStore<contract.FlagSpec, contract.Flag>;
 
 export interface FlagProceduresComponents extends Pick<MeshContext, "clock"> {
-  readonly revisions: SignedRevisions;
   readonly store: FlagStore;
-  readonly editor: FlagEditor;
   /** @param id undefined for this node. @throws MeshError NOT_FOUND */
   readonly nodeOf: (id: NodeId | undefined) => FlagNode;
   /** Calls back when a node's labels may have changed. */
@@ -40,12 +33,17 @@ export function readProcedures({
   clock,
   nodeOf,
   observeLabels,
-  revisions,
   store,
 }: FlagProceduresComponents): Implementation[] {
-  const historyOf = async (name: string) => requireHistory(name, (await store.read()).histories.get(name));
-  const valuesOf = async ({ node, prefix }: contract.ValuesQuery) =>
-    valuesFor(await store.read(), nodeOf(node), prefix);
+  function valuesOf({ node: id, prefix = "" }: contract.ValuesQuery): contract.FlagValues {
+    const node = nodeOf(id);
+    const entries = store
+      .all()
+      .filter(({ name }) => name.startsWith(prefix))
+      .map(({ name, spec }) => [name, (overrideFor(spec, node) ?? spec).value] as const);
+    const version = hash("sha256", JSON.stringify(entries)).slice(0, 16);
+    return { node: node.id, version, values: Object.fromEntries(entries) };
+  }
 
   function observe(listener: () => void): Unsubscribe {
     const subscriptions = [store.observe(listener), observeLabels(listener)];
@@ -55,28 +53,24 @@ export function readProcedures({
   }
 
   return [
-    implement(contract.listFlags, async () => {
-      const state = await store.read();
-      const items = existingFlags(state).map(flagView);
-      const needSigning = [...(await recordsToRenew({ revisions, store })).keys()];
-      return { items, needSigning, unverified: unverifiedNames(state) };
-    }),
-    implement(contract.getFlag, async ({ name }, call) => {
-      const current = requireFlag(name, (await historyOf(name))[0]);
-      call.tell?.({ revision: current.id });
-      return flagView(current);
-    }),
-    implement(contract.getFlagHistory, async ({ name }) => ({ items: historyView(await historyOf(name)) })),
-    implement(contract.getFlagValue, async ({ name, node: id }) => {
-      const definition = definitionIn(name, await historyOf(name));
+    implement(contract.listFlags, async () => ({
+      items: store.all().map(flagView),
+      needSigning: (await underReview(store)).map(({ name }) => name),
+      unverified: [...new Set(store.log.unverified().map(({ name }) => name))].sort(),
+    })),
+    implement(contract.getFlagHistory, async ({ name }, call) => ({
+      items: (await historyOf(store, name, call)).map(historyEntry),
+    })),
+    implement(contract.getFlagValue, ({ name, node: id }) => {
+      const { spec } = store.require(name);
       const node = nodeOf(id);
-      const override = overrideFor(definition, node) ?? null;
-      return { node: node.id, value: (override ?? definition).value, override };
+      const override = overrideFor(spec, node) ?? null;
+      return { node: node.id, value: (override ?? spec).value, override };
     }),
     implement(contract.getFlagValues, valuesOf),
     implement(contract.watchFlags, (query, { signal }) => {
       const read = async () => {
-        const change = await valuesOf(query);
+        const change = valuesOf(query);
         return { cursor: change.version, change };
       };
       return pollState({ read, observe }, query, { clock, signal });
@@ -84,68 +78,55 @@ export function readProcedures({
   ];
 }
 
-export function writeProcedures({
-  editor,
-  nodeOf,
-  revisions,
-  store,
-}: FlagProceduresComponents): Implementation[] {
-  const change = async (name: string, call: CallContext, edit: Edit) =>
-    flagView(requireFlag(name, await editor.change(name, edit, call)));
+export function writeProcedures({ nodeOf, store }: FlagProceduresComponents): Implementation[] {
+  async function change(
+    name: string,
+    call: CallContext,
+    update: (before: contract.FlagSpec | undefined) => contract.FlagDefinition,
+  ): Promise<contract.Flag> {
+    await store.edit(name, (before) => ({ ...update(before), name }), call);
+    return store.answer(name, call);
+  }
 
   return [
     withDryRun(
-      implement(contract.setFlag, async ({ force = false, name, ...update }, call) => {
-        const set: Edit = (history) => withUpdate(history?.[0].definition ?? undefined, update);
-        return flagView(requireFlag(name, await editor.change(name, set, call, { force })));
-      }),
+      implement(contract.setFlag, ({ force: _, name, ...update }, call) =>
+        change(name, call, (before) => withUpdate(before, update)),
+      ),
     ),
     implement(contract.overrideFlag, ({ name, ...override }, call) => {
       if (override.node !== undefined) nodeOf(override.node);
-      return change(name, call, (history) => withOverride(definitionIn(name, history), override));
+      return change(name, call, () => withOverride(store.require(name).spec, override));
     }),
     implement(contract.removeOverride, ({ name, ...target }, call) =>
-      change(name, call, (history) => withoutOverride(definitionIn(name, history), target)),
+      change(name, call, () => withoutOverride(store.require(name).spec, target)),
     ),
-    withDryRun(
-      implement(contract.deleteFlag, async ({ name }, call) => {
-        const remove: Edit = (history) => {
-          requireFlag(name, history?.[0]);
-          return null;
-        };
-        await editor.change(name, remove, call);
-      }),
-    ),
-    implement(contract.undoFlag, async ({ name, to }, call) => {
-      const undo: Edit = (history) => undoTarget(requireHistory(name, history), to);
-      return historyEntry(await editor.change(name, undo, call), "current");
-    }),
+    implement(contract.undoFlag, async (request, call) => historyEntry(await undo(store, request, call))),
     implement(contract.signFlags, async (_input, call) => {
-      const records = await recordsToRenew({ revisions, store });
-      for (const record of records.values()) await record.renew(call);
-      return { signed: [...records.keys()] };
+      const flags = await underReview(store);
+      for (const { name } of flags) await store.edit(name, (before) => before, call);
+      return { signed: flags.map(({ name }) => name) };
     }),
   ];
 }
 
-function definitionIn(name: string, history: History | undefined): contract.FlagDefinition {
-  return requireFlag(name, history?.[0]).definition;
+export function flagView({
+  changedAt,
+  changedBy,
+  revision,
+  revisionId,
+  spec,
+}: Stored<contract.FlagSpec>): contract.Flag {
+  return { ...spec, revision, revisionId, changedAt, changedBy };
 }
 
-/** The current revisions that a new node would reject, by flag. Flags with a newer, unverified revision are left out. */
-async function recordsToRenew({
-  revisions,
-  store,
-}: Pick<FlagProceduresComponents, "revisions" | "store">): Promise<ReadonlyMap<string, SignedRecord>> {
-  const state = await store.read();
-  const unverified = unverifiedNames(state);
-  const lapsed = (await revisions.list()).filter(
-    ({ isObsolete, problem }) => problem !== undefined && !isObsolete,
-  );
-  const records = new Map<string, SignedRecord>();
-  for (const [name, [current]] of state.histories) {
-    const record = lapsed.find(({ key }) => key === keyOf(current));
-    if (record !== undefined && !unverified.includes(name)) records.set(name, record);
-  }
-  return records;
+function historyEntry(revision: Revision<contract.FlagSpec>): contract.HistoryEntry {
+  return { ...revision, definition: revision.spec };
+}
+
+/** The flags that a new node would reject. Those with a newer, unverified edit are left out, as signing would replace that. */
+async function underReview(store: FlagStore): Promise<Stored<contract.FlagSpec>[]> {
+  const flags = store.all().filter(({ name }) => !store.isContested(name));
+  const results = await Promise.all(flags.map(({ name }) => store.isUnderReview(name)));
+  return flags.filter((_, index) => results[index]);
 }

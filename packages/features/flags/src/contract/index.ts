@@ -1,4 +1,5 @@
 import { batchSchema, pollSchema, procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -10,6 +11,7 @@ import {
   flagValuesSchema,
   historyEntrySchema,
   MAX_FLAG_BYTES,
+  MAX_FLAGS,
   overrideSchema,
   selectorSchema,
 } from "./schemas.ts";
@@ -45,6 +47,32 @@ const valuesQuerySchema = z.strictObject({
 });
 export type ValuesQuery = z.infer<typeof valuesQuerySchema>;
 
+export const flags = defineResource({
+  kind: "flags",
+  noun: "flag",
+  limit: MAX_FLAGS,
+  spec: z.strictObject({ name, ...definitionSchema.shape }),
+  shown: flagSchema,
+  verbs: ["get", "delete"],
+  details: {
+    get: { summary: "Show a flag with its overrides", http: { isConditional: true } },
+    // It can be undone.
+    delete: { effect: "write" },
+  },
+  mapNodes: (flag, replace) => ({
+    ...flag,
+    overrides: flag.overrides.map((each) => {
+      const node = each.node && replace(each.node);
+      // A node's successor keeps an override of its own.
+      return node === undefined || flag.overrides.some((other) => other.node === node)
+        ? each
+        : { ...each, node };
+    }),
+  }),
+});
+export type FlagSpec = z.infer<typeof flags.spec>;
+export const { get: getFlag, delete: deleteFlag } = flags.procedures;
+
 export const listFlags = procedure({
   name: "flags.list",
   summary: "List the flags",
@@ -60,17 +88,6 @@ export const listFlags = procedure({
   http: { method: "GET", path },
 });
 
-export const getFlag = procedure({
-  name: "flags.get",
-  summary: "Show a flag with its overrides",
-  input: z.strictObject({ name }),
-  output: flagSchema,
-  right: mayRead,
-  isRevised: true,
-  errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${path}/{name}`, isConditional: true },
-});
-
 export const setFlag = procedure({
   name: "flags.set",
   summary: "Create a flag, or change its default value",
@@ -81,7 +98,10 @@ export const setFlag = procedure({
     type: flagTypeSchema.optional().describe("The type of all its values; json is an object or an array"),
     description: definitionSchema.shape.description.optional().describe("What the flag is for"),
     overrides: definitionSchema.shape.overrides.optional().describe("Replace all of its overrides"),
-    force: z.boolean().optional().describe("Discard a newer change that this node cannot verify"),
+    force: z
+      .boolean()
+      .optional()
+      .describe("Has no effect: every change replaces one that this node cannot verify"),
   }),
   output: flagSchema,
   right: mayUpdate,
@@ -117,20 +137,6 @@ export const removeOverride = procedure({
   isRevised: true,
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   http: { method: "DELETE", path: `${path}/{name}/overrides` },
-});
-
-export const deleteFlag = procedure({
-  name: "flags.delete",
-  summary: "Delete a flag",
-  input: z.strictObject({ name }),
-  output: z.null(),
-  right: { verb: "delete", resource: "flags", name: "name" },
-  changes: "configuration",
-  // It can be undone.
-  effect: "write",
-  isRevised: true,
-  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  http: { method: "DELETE", path: `${path}/{name}` },
 });
 
 export const getFlagHistory = procedure({
@@ -200,8 +206,8 @@ export const signFlags = procedure({
   name: "flags.sign",
   summary: "Sign again the flags that new nodes would reject",
   description:
-    "A signature lapses when its user is removed or loses the right, or when the API token or node that made it " +
-    "is revoked. Nodes that have already accepted the flag keep it.",
+    "A flag is up for review if the user, API token or node that signed it is revoked as stolen. " +
+    "Nodes that have already accepted the flag keep it.",
   input: z.strictObject({}),
   output: z.object({ signed: z.array(z.string()) }),
   right: { verb: "update", resource: "flags" },

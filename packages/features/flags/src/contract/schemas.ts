@@ -1,3 +1,4 @@
+import { resourceRevisionSchema } from "@pi-controller/procedures/resource";
 import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -56,10 +57,7 @@ const changeShape = {
 export const flagSchema = z.object({ name: flagNameSchema, ...definitionSchema.shape, ...changeShape });
 export type Flag = z.infer<typeof flagSchema>;
 
-export const historyEntrySchema = z.object({
-  ...changeShape,
-  /** `overruled`: a concurrent change won, so later revisions do not include this one. */
-  state: z.enum(["current", "replaced", "overruled"]),
+export const historyEntrySchema = resourceRevisionSchema.extend({
   /** Null if this revision deleted the flag. */
   definition: definitionSchema.nullable(),
 });

@@ -1,5 +1,6 @@
 // The page of all routes: one table for each contract in the catalog, and one for the routes that have no procedure.
 import { contracts } from "../../packages/catalog/src/contracts.ts";
+import { definitionsOf } from "../../packages/client/src/definitions.ts";
 import { type Definition, definitions } from "../../packages/client/src/procedures.ts";
 import {
   type ChangeKind,
@@ -44,10 +45,7 @@ const TEST_ROUTES = "/api/v2/things";
 
 export function routesPage(document: OpenApiDocument): string {
   const features = Object.entries(contracts).map(([name, contract]) => {
-    const exported: readonly unknown[] = Object.values(contract);
-    const routes = definitions
-      .filter((definition) => exported.includes(definition))
-      .flatMap((definition) => routesOf(definition, document));
+    const routes = definitionsOf({ contract }).flatMap((definition) => routesOf(definition, document));
     return { title: titleOf(name), routes };
   });
   const sections = [...features, { title: "Logins, setup and other routes", routes: plainRoutes() }]

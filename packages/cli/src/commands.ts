@@ -6,7 +6,9 @@ import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
-import { optionsOf } from "./features.ts";
+import { declaredNameOf } from "./features.ts";
+import { kinds } from "./kinds.ts";
+import { outline } from "./tree/outline.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */
 export type Command = ProcedureDefinition &
@@ -28,11 +30,20 @@ const places: ReadonlyMap<string, Place> = new Map(
   Object.entries(contracts).flatMap(([feature, contract]) => {
     const declared = declarations[feature] ?? {};
     return definitionsOf({ contract }).map(({ name }) => {
-      const usual = name.replace(/^(.+?)\./, (_, noun: string) => `${declared.nouns?.[noun] ?? noun} `);
-      return [name, placeIn(declared, optionsOf(name).name ?? usual)] as const;
+      const usual = name.replace(
+        /^(.+?)\./,
+        (_, noun: string) => `${declared.nouns?.[noun] ?? usualNoun(noun)} `,
+      );
+      return [name, placeIn(declared, declaredNameOf(name) ?? usual)] as const;
     });
   }),
 );
+
+/** A kind that is no top-level word stands with the other things that all nodes share. */
+function usualNoun(noun: string): string {
+  const isTopLevel = Object.values(outline).some((words) => Object.hasOwn(words, noun));
+  return !isTopLevel && kinds.some(({ kind }) => kind === noun) ? `mesh ${noun}` : noun;
+}
 
 export function placeIn({ hidden = [], isForClusterApps }: FeatureCli, name: string): Place {
   return {

@@ -1,6 +1,7 @@
 // Looks up the features' declarations for pictl.
 import { cli } from "@pi-controller/catalog/cli";
 import type { CommandOptions, FeatureCli, NameCatalog } from "@pi-controller/cli-kit";
+import { derivedOptions } from "./kinds.ts";
 
 export const features: readonly FeatureCli[] = Object.values(cli);
 
@@ -9,7 +10,7 @@ const references = new Map(features.flatMap((feature) => Object.entries(feature.
 const mergedOptions = new Map<string, CommandOptions>();
 for (const { options, procedures } of features.flatMap((feature) => feature.commands ?? [])) {
   for (const procedure of procedures) {
-    const earlier = optionsOf(procedure);
+    const earlier = mergedOptions.get(procedure) ?? {};
     mergedOptions.set(procedure, { ...earlier, ...options, ...joinedPlans(earlier, options) });
   }
 }
@@ -20,7 +21,14 @@ export function findCatalog(kind: string): NameCatalog | undefined {
 
 /** @param procedure its name, such as `pins.reserve` */
 export function optionsOf(procedure: string): CommandOptions {
-  return mergedOptions.get(procedure) ?? {};
+  const own = mergedOptions.get(procedure) ?? {};
+  const isPresented = (own.rows ?? own.columns ?? own.text) !== undefined;
+  return isPresented ? own : { ...derivedOptions(procedure), ...own };
+}
+
+/** The whole name that a feature gives a procedure's command, if any. */
+export function declaredNameOf(procedure: string): string | undefined {
+  return mergedOptions.get(procedure)?.name;
 }
 
 /** @returns the name of the catalog that a procedure's flag refers to, if any */

@@ -101,7 +101,11 @@ function camelCase(name: string): string {
 }
 
 type ValuesOf<Contract> = Contract extends unknown ? Contract[keyof Contract] : never;
-type Exported = Extract<ValuesOf<ValuesOf<typeof contracts>>, Named<`${string}.${string}`>>;
+type Export = ValuesOf<ValuesOf<typeof contracts>>;
+type Derived = ValuesOf<
+  Extract<Export, { readonly nameOf: unknown; readonly procedures: object }>["procedures"]
+>;
+type Exported = Extract<Export | Derived, Named<`${string}.${string}`>>;
 type NounOf<Each> = Each extends Named<`${infer Noun}.${string}`> ? Noun : never;
 type VerbOf<Each> = Each extends Named<`${string}.${infer Verb}`> ? Verb : never;
 type CamelCase<Text extends string> = Text extends `${infer Head}-${infer Tail}`

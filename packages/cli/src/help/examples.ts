@@ -20,5 +20,11 @@ function sampleOf(field: Field, type: ValueType): string {
   if (type.kind === "pin value") return "high";
   if (type.kind === "switch") return "yes";
   if (type.kind === "choice") return type.choices[0] ?? "";
-  return (type.kind === "reference" ? findCatalog(type.to)?.sample : undefined) ?? field.flag.toUpperCase();
+  return (type.kind === "reference" ? findCatalog(type.to)?.sample : undefined) ?? placeholderOf(field);
+}
+
+/** The flag in capitals, unless the field would refuse that. */
+function placeholderOf({ flag, schema }: Field): string {
+  const placeholder = flag.toUpperCase();
+  return [placeholder, "garden"].find((text) => schema.safeParse(text).success) ?? placeholder;
 }

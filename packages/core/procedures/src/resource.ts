@@ -125,7 +125,7 @@ export type DefinedResource<
 };
 
 /**
- * Declares something that people configure. The contract exports the result, and each of its `procedures`.
+ * Declares something that people configure. The contract exports the result, which offers all of its `procedures`.
  *
  * @example defineResource({ kind: "notes", noun: "note", limit: 50, spec: z.strictObject({ name, text }) })
  */
@@ -172,6 +172,20 @@ function defaultRights(resource: Resource, [field, ...more]: readonly string[]):
   };
 }
 
+/** The fields of the key, each with a description for the help. */
+export function keyShapeOf({
+  key,
+  noun,
+  spec,
+}: Pick<ResourceKind, "key" | "noun"> & { readonly spec: z.ZodObject }): z.ZodRawShape {
+  return Object.fromEntries(
+    key.map((field) => {
+      const schema = spec.shape[field] as z.ZodType;
+      return [field, schema.description === undefined ? schema.describe(`The ${noun}'s ${field}`) : schema];
+    }),
+  );
+}
+
 type Definition = Omit<ProcedureDefinition, "effect" | "name"> & { readonly http: HttpBinding };
 
 /** Functions, because each schema takes memory in an idle peer. */
@@ -189,7 +203,7 @@ function standardDefinitions({
   readonly path?: string;
   readonly spec: z.ZodObject;
 }): Record<ResourceVerb, () => Definition> {
-  const keyShape = Object.fromEntries(key.map((field) => [field, spec.shape[field] as z.ZodType]));
+  const keyShape = keyShapeOf({ key, noun, spec });
   const input = z.strictObject(keyShape);
   const own = [path, ...key.map((field) => `{${field}}`)].join("/");
   const one = `${key.length === 0 ? "the" : /^[aeiou]/.test(noun) ? "an" : "a"} ${noun}`;

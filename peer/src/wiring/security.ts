@@ -1,6 +1,8 @@
 // The features that decide which users and nodes belong to the mesh.
 import {
+  AccessHistory,
   conflictNoteSchema,
+  historyProcedures,
   lostSecretsWatch,
   mayHaveConflicts,
   type SecurityProceduresComponents,
@@ -12,7 +14,7 @@ import type { AppsFeature } from "@pi-controller/apps";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { clusterMembership } from "@pi-controller/clusters";
 import { defineCollection } from "@pi-controller/document/definitions";
-import type { Feature, MeshContext } from "@pi-controller/feature";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { identityFeature } from "@pi-controller/identity";
 import type { ReplacementFeature } from "@pi-controller/nodes";
@@ -77,7 +79,7 @@ export function createSecurityFeatures(
 
 function createSecurity(
   member: Member,
-  { clock, nodes }: Pick<MeshContext, "clock" | "nodes">,
+  { clock, logger, nodes, ownEdits }: Pick<FeatureContext, "clock" | "logger" | "nodes" | "ownEdits">,
   {
     apps,
     replacement,
@@ -97,8 +99,13 @@ function createSecurity(
     recertify: apps.recertify,
     takeOver: takeoverBy(member, signatures),
   });
+  const history = new AccessHistory({ logger, ownEdits, trust: member.trust });
   return {
-    procedures: savingRevokedNodes(procedures, replacement),
+    procedures: [
+      ...savingRevokedNodes(procedures, replacement),
+      ...historyProcedures({ ...member, history }),
+    ],
+    storageServices: [history],
     backupParts: [usersBackupPart(member.trust)],
     ...createUserConflicts(member),
   };

@@ -101,7 +101,7 @@ describe("completion", () => {
 
   it.each([
     ["users ro", ["roles"]],
-    ["users roles ", ["delete", "get", "list", "set"]],
+    ["users roles ", ["delete", "get", "history", "list", "set", "undo"]],
     ["--context home updates debian i", ["install"]],
     ["updates debian install --rest", ["--restart"]],
     ["logs forw", ["forwarding"]],

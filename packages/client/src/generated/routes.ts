@@ -6,6 +6,7 @@ import type * as z from "zod";
 
 type RouteOf<Definition extends { input: z.ZodObject; output: z.ZodType }> = Route<Definition["input"], Definition["output"]>;
 
+export const apiTokenHistory: RouteOf<typeof contracts.access.apiTokenHistory> = {"name":"api-tokens.history","http":{"method":"GET","path":"/api/v2/api-tokens/{id}/history"}};
 export const approveNode: RouteOf<typeof contracts.access.approveNode> = {"name":"pending-nodes.approve","http":{"method":"POST","path":"/api/v2/pending-nodes/{id}/approve"}};
 export const approveNodeWithLogin: RouteOf<typeof contracts.access.approveNodeWithLogin> = {"name":"pending-nodes.approve-with-login","http":{"method":"POST","path":"/api/v2/pending-nodes/{id}/approve-with-login"}};
 export const approveTerminalLogin: RouteOf<typeof contracts.access.approveTerminalLogin> = {"name":"terminal-logins.approve","http":{"method":"POST","path":"/api/v2/terminal-logins/approve"}};
@@ -24,6 +25,7 @@ export const disableSecondFactor: RouteOf<typeof contracts.access.disableSecondF
 export const endSession: RouteOf<typeof contracts.access.endSession> = {"name":"sessions.end","http":{"method":"DELETE","path":"/api/v2/sessions/{id}"}};
 export const findTerminalLogin: RouteOf<typeof contracts.access.findTerminalLogin> = {"name":"terminal-logins.find","http":{"method":"POST","path":"/api/v2/terminal-logins/find"}};
 export const finishRootReplacement: RouteOf<typeof contracts.access.finishRootReplacement> = {"name":"root-certificate.finish","http":{"method":"POST","path":"/api/v2/root-certificate/finish"}};
+export const getApiToken: RouteOf<typeof contracts.access.getApiToken> = {"name":"api-tokens.get","http":{"method":"GET","path":"/api/v2/api-tokens/{id}"}};
 export const getInventory: RouteOf<typeof contracts.access.getInventory> = {"name":"inventory.get","http":{"method":"GET","path":"/api/v2/inventory"}};
 export const getRole: RouteOf<typeof contracts.access.getRole> = {"name":"roles.get","http":{"method":"GET","path":"/api/v2/roles/{name}"}};
 export const getRootStatus: RouteOf<typeof contracts.access.getRootStatus> = {"name":"root-certificate.get","http":{"method":"GET","path":"/api/v2/root-certificate"}};
@@ -64,8 +66,13 @@ export const revokeClientCertificate: RouteOf<typeof contracts.access.revokeClie
 export const revokeJoinToken: RouteOf<typeof contracts.access.revokeJoinToken> = {"name":"join-tokens.revoke","http":{"method":"POST","path":"/api/v2/join-tokens/{id}/revoke"}};
 export const revokeNode: RouteOf<typeof contracts.access.revokeNode> = {"name":"nodes.revoke","http":{"method":"POST","path":"/api/v2/nodes/{id}/revoke"}};
 export const revokeOidcProvider: RouteOf<typeof contracts.access.revokeOidcProvider> = {"name":"oidc-providers.revoke","http":{"method":"POST","path":"/api/v2/oidc-providers/{id}/revoke"}};
+export const roleHistory: RouteOf<typeof contracts.access.roleHistory> = {"name":"roles.history","http":{"method":"GET","path":"/api/v2/roles/{name}/history"}};
 export const trustOidcProvider: RouteOf<typeof contracts.access.trustOidcProvider> = {"name":"oidc-providers.trust","http":{"method":"POST","path":"/api/v2/oidc-providers/trust"}};
+export const undoApiToken: RouteOf<typeof contracts.access.undoApiToken> = {"name":"api-tokens.undo","http":{"method":"POST","path":"/api/v2/api-tokens/{id}/undo"}};
+export const undoRole: RouteOf<typeof contracts.access.undoRole> = {"name":"roles.undo","http":{"method":"POST","path":"/api/v2/roles/{name}/undo"}};
+export const undoUser: RouteOf<typeof contracts.access.undoUser> = {"name":"users.undo","http":{"method":"POST","path":"/api/v2/users/{id}/undo"}};
 export const updateUser: RouteOf<typeof contracts.access.updateUser> = {"name":"users.update","http":{"method":"PATCH","path":"/api/v2/users/{id}"}};
+export const userHistory: RouteOf<typeof contracts.access.userHistory> = {"name":"users.history","http":{"method":"GET","path":"/api/v2/users/{id}/history"}};
 export const verifySecondFactor: RouteOf<typeof contracts.access.verifySecondFactor> = {"name":"second-factor.verify","http":{"method":"POST","path":"/api/v2/session/second-factor/verify"}};
 export const createChannel: RouteOf<typeof contracts.alerts.createChannel> = {"name":"alerts.create-channel","http":{"method":"POST","path":"/api/v2/alert-channels"}};
 export const deleteChannel: RouteOf<typeof contracts.alerts.deleteChannel> = {"name":"alerts.delete-channel","http":{"method":"DELETE","path":"/api/v2/alert-channels/{name}"}};

@@ -4,7 +4,7 @@ import type * as z from "zod";
 
 export type Alert = z.output<typeof contracts.alerts.listAlerts.output>["items"][number];
 export type AlertChannel = z.output<typeof contracts.alerts.getChannel.output>;
-export type ApiToken = z.output<typeof contracts.access.listApiTokens.output>["items"][number];
+export type ApiToken = z.output<typeof contracts.access.getApiToken.output>;
 export type App = z.output<typeof contracts.apps.getApp.output>;
 export type Backup = z.output<typeof contracts.backups.listBackups.output>["items"][number];
 export type BackupSchedule = z.output<typeof contracts.backups.listBackups.output>["schedule"];

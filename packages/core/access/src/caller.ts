@@ -47,7 +47,7 @@ export interface LoginOrigin extends RequestOrigin {
 /** The user on whose behalf a request runs, and where it came from. */
 export interface Acting
   extends RequestOrigin,
-    Pick<CallContext, "beginChange" | "isDryRun">,
+    Pick<CallContext, "beginChange" | "ifMatch" | "isDryRun">,
     Pick<ActingUser, "beforeRemoval"> {
   readonly principal: Principal;
   /** For a request that withdraws access: whether a thief may have used that. */

@@ -17,6 +17,8 @@ export {
   type GatewayLimits,
   type KnownCaller,
 } from "./gateway/gateway.ts";
+export { AccessHistory } from "./history/access-history.ts";
+export { historyProcedures } from "./history/procedures.ts";
 export { createOidcLogins } from "./oidc/oidc.ts";
 export { type OidcOptions, parseOidcOptions } from "./oidc/provider.ts";
 export { TrustedProviders } from "./oidc/trusted-providers.ts";

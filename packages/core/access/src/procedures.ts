@@ -17,6 +17,7 @@ import type { Acting, Authorize, PresentedCredentials } from "./caller.ts";
 import * as contract from "./contract/index.ts";
 import type { MeshCaller } from "./logins/mesh-sessions.ts";
 import type { SecurityUseCases } from "./use-cases.ts";
+import { revisionOfRole } from "./users/roles.ts";
 
 export interface SecurityProceduresComponents extends Pick<MeshAuditComponents, "clock" | "members"> {
   readonly security: Pick<
@@ -85,9 +86,10 @@ export function securityProcedures(components: SecurityProceduresComponents): re
       return users.get(id, by);
     }),
     implement(contract.listRoles, () => ({ items: [...users.roles()] })),
-    implement(contract.getRole, ({ name }) => {
+    implement(contract.getRole, ({ name }, { tell }) => {
       const role = users.roles().find((each) => each.name === name);
       if (role === undefined) throw new MeshError("NOT_FOUND", `Role ${name} not found`);
+      tell?.({ revision: revisionOfRole(role) });
       return role;
     }),
     withDryRun(
@@ -161,7 +163,7 @@ function removalProcedures(components: SecurityProceduresComponents): Implementa
         const isReset = change.newPassword !== undefined;
         const removal = contract.removalOfChange(users.get(id, by), { ...change, isReset });
         const admin = acting(removal, request, { by, call });
-        const user = await users.change(id, { ...change, ifMatch: call.ifMatch }, admin);
+        const user = await users.change(id, change, admin);
         call.tell?.({ revision: users.revisionOf(id) });
         return user;
       }),
@@ -172,9 +174,11 @@ function removalProcedures(components: SecurityProceduresComponents): Implementa
       ),
     ),
     withDryRun(
-      local(contract.putRole, ({ name, planId, stolen, ...change }, by, _, call) => {
+      local(contract.putRole, async ({ name, planId, stolen, ...change }, by, _, call) => {
         const removal = { kind: "role", id: name, rules: JSON.stringify(change.rules) } as const;
-        return users.putRole(name, change, acting(removal, { planId, stolen }, { by, call }));
+        const role = await users.putRole(name, change, acting(removal, { planId, stolen }, { by, call }));
+        call.tell?.({ revision: revisionOfRole(role) });
+        return role;
       }),
     ),
     local(contract.revokeApiToken, ({ id, password, ...request }, by, _, call) =>
@@ -306,9 +310,9 @@ function local<Input extends z.ZodObject, Output extends z.ZodType>(
   ) => Answer<Output> | Promise<Answer<Output>>,
 ): Implementation {
   return implement(definition, (input, call) => {
-    const { beginChange, isDryRun, requester } = call;
+    const { beginChange, ifMatch, isDryRun, requester } = call;
     if (requester instanceof LocalRequester)
-      return run(input, { ...requester.acting, beginChange, isDryRun }, requester, call);
+      return run(input, { ...requester.acting, beginChange, ifMatch, isDryRun }, requester, call);
     throw new MeshError("PERMISSION_DENIED", "You must be logged in on the node that handles this request");
   });
 }

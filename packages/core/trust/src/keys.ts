@@ -55,12 +55,18 @@ export interface Keyring {
 
 export function unsealedUser(user: StatementOf<"user">, seed: Uint8Array): UserKey {
   const { signing, box } = userKeysOf(user.id, seed);
-  return { ...signing, user, seed, open: (sealed, context) => box.open(sealed, context) };
+  return {
+    ...signing,
+    user,
+    unsealedBy: user.name,
+    seed,
+    open: (sealed, context) => box.open(sealed, context),
+  };
 }
 
 /** Builds the authority from its unsealed secrets. Takes ownership of `seed` and `rootKey`, which `wipe` overwrites. */
 export function unsealedAuthority(user: UserKey, seed: Uint8Array, rootKey: Uint8Array): AuthorityKey {
-  return { ...authorityKeys(seed, rootKey), user };
+  return { ...authorityKeys(seed, rootKey), user, unsealedBy: user.unsealedBy };
 }
 
 function authorityKeys(seed: Uint8Array, rootKey: Uint8Array): AuthorityKeys {
@@ -89,7 +95,7 @@ export function packAuthority({ seed, rootKey }: Pick<AuthorityKey, "seed" | "ro
 
 /** @throws MeshError DATA_LOSS when it is not the authority of this mesh */
 export function unpackAuthority(bytes: Uint8Array, publicKey: Uint8Array, user: UserKey): AuthorityKey {
-  return { ...unpackAuthorityKeys(bytes, publicKey), user };
+  return { ...unpackAuthorityKeys(bytes, publicKey), user, unsealedBy: user.unsealedBy };
 }
 
 /** @throws MeshError as `unpackAuthority` */

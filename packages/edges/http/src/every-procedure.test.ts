@@ -205,7 +205,7 @@ describe("the gate for sensitive changes", () => {
 
   it("announces who has changed credentials, and from where", async () => {
     const api = await startCatalogApi();
-    for (const definition of requests.filter(({ name }) => name.startsWith("api-tokens.")))
+    for (const definition of requests.filter(({ name }) => /^api-tokens\.(?!undo)/.test(name)))
       await rest(api, definition, "ada");
     expect(api.security.credentialChanges).toMatchObject([
       { by: "ada", change: "created an API token", address: "127.0.0.1" },

@@ -1,6 +1,7 @@
 export * from "./audit.ts";
 export * from "./certificates.ts";
 export * from "./enrolment.ts";
+export * from "./history.ts";
 export * from "./invitations.ts";
 export * from "./logins.ts";
 export * from "./mesh-logins.ts";

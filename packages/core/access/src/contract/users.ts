@@ -120,6 +120,7 @@ export const removeUser = procedure({
     FAILED_PRECONDITION:
       "The user is the last admin, or could only be demoted and disabled, or the takeover has failed",
   },
+  isRevised: true,
   http: { method: "POST", path: `${users}/{id}/remove`, body: removal },
 });
 
@@ -181,7 +182,8 @@ export const getRole = procedure({
   returns: "The role",
   right: { verb: "get", resource: "roles", name: "name" },
   errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${roles}/{name}`, revisedPart: (view) => view },
+  isRevised: true,
+  http: { method: "GET", path: `${roles}/{name}` },
 });
 
 export const putRole = procedure({
@@ -194,7 +196,8 @@ export const putRole = procedure({
   returns: "The saved role",
   right: { verb: "update", resource: "roles", name: "name" },
   errors: ["FAILED_PRECONDITION"],
-  http: { method: "PATCH", path: `${roles}/{name}`, body: roleChange, revisedPart: (view) => view },
+  isRevised: true,
+  http: { method: "PATCH", path: `${roles}/{name}`, body: roleChange },
 });
 
 export const removeRole = procedure({
@@ -207,5 +210,6 @@ export const removeRole = procedure({
   returns: "The role is removed",
   right: { verb: "delete", resource: "roles", name: "name" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+  isRevised: true,
   http: { method: "POST", path: `${roles}/{name}/remove`, body: confirmationSchema },
 });

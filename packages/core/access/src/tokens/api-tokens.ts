@@ -53,7 +53,7 @@ export class ApiTokens {
     return [...view.apiTokens.values()]
       .filter((token) => all || token.user === acting.principal.userId)
       .toSorted((one, other) => (one.createdAt < other.createdAt ? -1 : 1))
-      .map((token) => this.#viewOf(token));
+      .map((token) => apiTokenView(token, this.#components.trust));
   }
 
   /** Creates a token for the acting user. */
@@ -91,7 +91,7 @@ export class ApiTokens {
       ...datedBy(trust.clock, this.#options.node),
     };
     await trust.publish([trust.sign(token, [key])]);
-    return this.#viewOf(token);
+    return apiTokenView(token, trust);
   }
 
   /**
@@ -135,22 +135,13 @@ export class ApiTokens {
       `You already have ${maximum} API tokens: revoke one that you no longer need`,
     );
   }
+}
 
-  #viewOf(token: ApiToken): ApiTokenView {
-    const { trust } = this.#components;
-    const { id, name, user, scope, createdAt, expiresAt, node } = token;
-    return {
-      id,
-      name,
-      userId: user,
-      userName: trust.view.users.get(user)?.name ?? "",
-      scope,
-      createdAt,
-      expiresAt,
-      node,
-      state: credentialState(token, trust.view, trust.now()),
-    };
-  }
+export function apiTokenView(token: ApiToken, trust: Pick<Trust, "now" | "view">): ApiTokenView {
+  const { id, name, user, scope, createdAt, expiresAt, node } = token;
+  const userName = trust.view.users.get(user)?.name ?? "";
+  const state = credentialState(token, trust.view, trust.now());
+  return { id, name, userId: user, userName, scope, createdAt, expiresAt, node, state };
 }
 
 function requireUser({ principal }: Acting): string {

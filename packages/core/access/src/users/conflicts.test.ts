@@ -445,7 +445,8 @@ it("A change of a user keeps a reset that arrives during its password check", as
 
 it("a user's revision allows one save", async () => {
   const ifMatch = [here.users.revisionOf(bob)];
-  const save = (displayName: string) => here.users.change(bob, { displayName, ifMatch, password }, ada);
+  const save = (displayName: string) =>
+    here.users.change(bob, { displayName, password }, { ...ada, ifMatch });
   await save("Bob");
   await expect(save("Robert")).rejects.toThrow("The user bob has changed since you read it");
 });

@@ -1,3 +1,5 @@
+import { hash } from "node:crypto";
+import { requireRevision } from "@pi-controller/procedures";
 import {
   type Confirmation,
   isBuiltInRole,
@@ -43,6 +45,16 @@ export function listRoles({ accessModel, roles }: Pick<TrustView, "accessModel" 
   return [...builtIn.filter(({ name }) => isReservedRole(name) || !roles.has(name)), ...custom];
 }
 
+/** The entity tag, which is `none` if the role does not exist. */
+export function revisionOfRole(role: Pick<RoleView, "description" | "rules"> | undefined): string {
+  if (role === undefined) return "none";
+  // The order of a rule's fields depends on who has parsed it.
+  const rules = role.rules.map((rule) =>
+    Object.entries(rule).sort(([one], [other]) => (one < other ? -1 : 1)),
+  );
+  return hash("sha256", JSON.stringify([role.description, rules])).slice(0, 16);
+}
+
 /**
  * Creates or replaces a role. Only the built-in `admin` makes a user a keeper of the authority, whatever a custom role allows.
  */
@@ -54,7 +66,7 @@ export async function putRole(
 ): Promise<RoleView> {
   requireKnownResources(trust.view.accessModel, { field: "rules", subject: "role" }, change.rules);
   if (isReservedRole(parseInput(roleNameSchema, name, "role name"))) throw builtInError(name);
-  const before = trust.view.roles.get(name);
+  const before = unchangedRole(trust, name, acting);
   if (before === undefined && trust.view.roles.size >= MAX_ROLES) {
     throw new MeshError(
       "RESOURCE_EXHAUSTED",
@@ -63,7 +75,8 @@ export async function putRole(
   }
   const description = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
     await acting.beforeRemoval?.(authority.user);
-    const description = change.description ?? trust.view.roles.get(name)?.description ?? "";
+    const current = unchangedRole(trust, name, acting);
+    const description = change.description ?? current?.description ?? "";
     await publishRole(trust, { name, description, rules: change.rules, deleted: false }, authority);
     return description;
   });
@@ -76,7 +89,7 @@ export async function removeRole(
   { password }: Confirmation,
   acting: Acting,
 ): Promise<void> {
-  const before = trust.view.roles.get(name);
+  const before = unchangedRole(trust, name, acting);
   if (before === undefined)
     throw isBuiltInRole(name) ? builtInError(name) : new MeshError("NOT_FOUND", `Role ${name} not found`);
   const users = [...trust.view.users.values()].filter(({ roles }) => roles.includes(name));
@@ -86,9 +99,17 @@ export async function removeRole(
     throw new MeshError("FAILED_PRECONDITION", `Role ${name} is still used by ${named.join(", ")}${rest}`);
   }
   const { description } = before;
-  await withOwnAuthority(keyring, acting, password, (authority) =>
-    publishRole(trust, { name, description, rules: [], deleted: true }, authority),
-  );
+  await withOwnAuthority(keyring, acting, password, (authority) => {
+    unchangedRole(trust, name, acting);
+    return publishRole(trust, { name, description, rules: [], deleted: true }, authority);
+  });
+}
+
+/** Call it again after the password is checked, since a change may arrive meanwhile. @throws MeshError for a stale revision */
+function unchangedRole({ view }: RolesComponents["trust"], name: string, acting: Acting) {
+  const role = view.roles.get(name);
+  requireRevision(revisionOfRole(role), `The role ${name}`, acting);
+  return role;
 }
 
 function publishRole(

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { endDryRun } from "@pi-controller/procedures";
 import { builtInRoleNames, isBuiltInRole, MeshError, type UserChange } from "@pi-controller/schema";
 import {
@@ -23,6 +24,11 @@ type User = StatementOf<"user">;
 
 /** A change whose new password may be an invitation. */
 export type Change = Omit<UserChange, "newPassword"> & { readonly newPassword?: UserSecret | undefined };
+
+/** The entity tag. It covers only what a reader of the user may see. */
+export function revisionOfUser({ disabled, displayName, issuedAt, oidcSubject, roles }: User): string {
+  return hash("sha256", JSON.stringify([disabled, displayName, issuedAt, oidcSubject, roles])).slice(0, 16);
+}
 
 /**
  * @param had the user's current roles, which are accepted even if one was removed

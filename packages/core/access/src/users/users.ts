@@ -1,5 +1,4 @@
-import { hash } from "node:crypto";
-import { type CallContext, requireRevision } from "@pi-controller/procedures";
+import { requireRevision } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import {
   type Confirmation,
@@ -42,11 +41,10 @@ import {
   requireNoInvitedAdmin,
   requireResetAfterTheft,
   requireRoles,
+  revisionOfUser,
   signerFrom,
   withOwnAuthority,
 } from "./user-rules.ts";
-
-type RevisedChange = Change & Pick<CallContext, "ifMatch">;
 
 export interface UsersComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
@@ -96,10 +94,9 @@ export class Users {
     return this.#viewOf(this.#require(id), acting);
   }
 
-  /** For entity tags. It covers only what a reader of the user may see. @throws MeshError NOT_FOUND */
+  /** For entity tags. @throws MeshError NOT_FOUND */
   revisionOf(id: string): string {
-    const { disabled, displayName, issuedAt, oidcSubject, roles } = this.#require(id);
-    return hash("sha256", JSON.stringify([disabled, displayName, issuedAt, oidcSubject, roles])).slice(0, 16);
+    return revisionOfUser(this.#require(id));
   }
 
   /** @throws MeshError ALREADY_EXISTS, INVALID_ARGUMENT (unknown role) */
@@ -135,7 +132,7 @@ export class Users {
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION for a stale revision, or when it would leave the mesh without an admin */
-  change(id: string, change: RevisedChange, acting: Acting): Promise<UserView> {
+  change(id: string, change: Change, acting: Acting): Promise<UserView> {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
       this.#plan(id, change, acting);
@@ -165,6 +162,7 @@ export class Users {
   remove(id: string, { password }: Confirmation, acting: Acting): Promise<void> {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
+      requireRevision(this.revisionOf(id), `The user ${this.#require(id).name}`, acting);
       requireAdmin(trust.view, removed(this.#require(id)));
       const user = await withOwnAuthority(keyring, acting, password, async (authority) => {
         await acting.beforeRemoval?.(authority.user);
@@ -200,14 +198,10 @@ export class Users {
   }
 
   /** Checks a change against the current state. @throws MeshError as `change` */
-  #plan(
-    id: string,
-    { ifMatch, ...change }: RevisedChange,
-    acting: Acting,
-  ): { readonly before: User; readonly changed: User } {
+  #plan(id: string, change: Change, acting: Acting): { readonly before: User; readonly changed: User } {
     const { trust } = this.#components;
     const before = this.#require(id);
-    requireRevision(this.revisionOf(id), `The user ${before.name}`, { ifMatch });
+    requireRevision(this.revisionOf(id), `The user ${before.name}`, acting);
     const isOwnReset = change.newPassword !== undefined && id === acting.principal.userId;
     if (isOwnReset && factorOf(id, trust.view) !== undefined) {
       const message = "A reset would remove your second factor without a code: change your password instead";

@@ -206,6 +206,8 @@ export const userSchema = statement("user", {
   /** Set on a former admin until a majority of the members has the demotion. */
   unconfirmedDemotion: z.literal(true).optional(),
   ...theftFields,
+  /** Whose password has signed this version. */
+  changedBy: userNameSchema.optional(),
   lineage,
 });
 
@@ -302,6 +304,7 @@ export const roleSchema = statement("role", {
   description: z.string().max(200),
   rules,
   deleted: z.boolean(),
+  changedBy: userNameSchema.optional(),
   lineage,
 });
 
@@ -318,6 +321,7 @@ export const apiTokenSchema = statement("api-token", {
   node: nodeIdSchema,
   revoked: z.boolean(),
   stolen: z.literal(true).optional(),
+  changedBy: userNameSchema.optional(),
   datedBy: datedBySchema.optional(),
 });
 
@@ -484,6 +488,8 @@ export type StatementDraft = Draft<Statement>;
 /** A key that signs statements. It belongs to the unsealed authority, a node, a user, or a join token. */
 export interface SigningKey {
   readonly signer: Signer;
+  /** The user whose password has unsealed it. */
+  readonly unsealedBy?: string | undefined;
   sign(bytes: Uint8Array): Uint8Array;
 }
 

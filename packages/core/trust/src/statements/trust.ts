@@ -156,7 +156,9 @@ export class Trust {
     const highest = isByAuthority ? Number.POSITIVE_INFINITY : MAX_VERSION_OF_OTHERS;
     const version = draft.version ?? Math.min(this.nextVersion(key), highest);
     const issuedAt = draft.issuedAt ?? new Date(this.now()).toISOString();
-    const statement = { ...draft, version, issuedAt } as Statement;
+    // The schemas of other kinds drop it.
+    const changedBy = keys.find(({ unsealedBy }) => unsealedBy !== undefined)?.unsealedBy;
+    const statement = { ...draft, version, issuedAt, changedBy } as Statement;
     if (!hasLineage(statement)) return signStatement(statement, keys);
     return signStatement({ ...statement, lineage: this.#lineageOf(statement, key) }, keys);
   }

@@ -81,6 +81,10 @@ export interface Formerly {
   readonly sources: readonly FormerSource[];
   /** Whether a record stopped once its signature had lapsed. It must then stay stopped. */
   readonly endedWithAuthor?: boolean;
+  /** Whether deleting a resource only removed its record. An old record then counts only while its collection has it. */
+  readonly endedWithRecord?: boolean;
+  /** The records that this node had accepted, if they were in no state file. They have the format of the first source. */
+  readonly ownCopy?: () => readonly object[];
   /** Translates the kind's part of an older backup into a `Saved`, which is then validated. */
   readonly backup?: (saved: unknown) => unknown;
 }
@@ -101,6 +105,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   onOverruled?(this: void, lost: Pick<Stored<Spec>, "changedBy" | "name" | "revision">): void;
   /** The spec that is in force, if something outside the store can take from it. Saving the stored spec again then is a change. */
   current?(stored: Stored<Spec>): Spec;
+  /** Whether it counts as deleted, because what it belongs to has gone. */
+  isGone?(stored: Stored<Spec>): boolean;
   /** By default, the spec. @returns undefined to leave it out of this user's list */
   show?(resource: Stored<Spec>, requester: Requester): Shown | undefined | Promise<Shown | undefined>;
   /**
@@ -111,6 +117,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   restorable?(spec: Spec, backup?: PartRestoreRequest): Spec | string;
   /** What users call the resource, if that is not its name. */
   displayNameOf?(name: string): string;
+  /** For the list of signed records: whether the feature asks `isUnderReview`, or obeys the limits of `unverified` edits. */
+  readonly inReview?: "restricts" | "stops";
   readonly parts?: Parts;
   readonly references?: readonly Reference[];
   /** Identifies the kind among conflicts and signed records. By default the noun, with hyphens. */

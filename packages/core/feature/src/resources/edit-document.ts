@@ -69,6 +69,26 @@ export class EditDocument {
     });
   }
 
+  /** Writes an old record to its own collection. @throws MeshError as `Collection.put` */
+  async putFormer(edit: Edit): Promise<void> {
+    const place = this.#formerPlaceOf(edit);
+    await place?.records.put(place.key, place.former);
+  }
+
+  /** Whether it is an old record that has been deleted from its own collection. */
+  hasLostFormer(edit: Edit): boolean {
+    const place = this.#formerPlaceOf(edit);
+    return place !== undefined && place.records.get(place.key) === undefined;
+  }
+
+  #formerPlaceOf({ record }: Edit) {
+    if (!("source" in record)) return undefined;
+    const source = this.#sources.find(({ name }) => name === record.source);
+    const key = source?.read(record.former)?.key;
+    if (source === undefined || key === undefined) return undefined;
+    return { records: this.#mesh.collection<object>(source), key, former: record.former };
+  }
+
   /** Publishes an edit again. It replaces no other one, which may be newer. @throws MeshError as `Collection.put` */
   writeBack(edit: Edit): Promise<void> {
     return this.#mesh.transact((transaction) => {

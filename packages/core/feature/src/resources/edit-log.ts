@@ -8,6 +8,7 @@ import type { ResourceContext } from "./behaviour.ts";
 import {
   type Content,
   decode,
+  decodeAny,
   digestOf,
   type Edit,
   type EditText,
@@ -15,6 +16,7 @@ import {
   hasSeen,
   headsAmong,
   isFormer,
+  MAIN,
   recordSchema,
   toOwnEdit,
   winnerFirst,
@@ -33,6 +35,8 @@ export interface EditLogOptions {
   readonly sources: readonly FormerSource[];
   /** See `Formerly.endedWithAuthor`. */
   readonly endedWithAuthor: boolean;
+  /** See `Formerly.ownCopy`. */
+  readonly ownCopy: (() => readonly object[]) | undefined;
   /** @returns undefined if the edit's content is malformed */
   readonly rightsOf: (edit: Edit) => RequiredRights | undefined;
   /** Called when the heads of this resource have changed, or without an id when the unverified edits may have. */
@@ -94,6 +98,8 @@ export class EditLog implements Service {
       return [];
     });
     for (const edit of this.decodeAll(stored)) this.#accept(edit, { isSaved: true });
+    for (const edit of (this.#options.ownCopy?.() ?? []).flatMap((each) => this.decode(each) ?? []))
+      this.#accept(edit);
     if (stored.length === 0 && !this.#options.endedWithAuthor) await this.#acceptFormer();
     const reconcile = () => this.#reconciler.trigger();
     // The statement that introduces an author may arrive after their edit.
@@ -137,6 +143,17 @@ export class EditLog implements Service {
     });
   }
 
+  /** @returns undefined unless it is a record of this kind, of this or an earlier release. It is not verified */
+  decode(record: unknown): Edit | undefined {
+    return decodeAny(record, this.name, this.#options.sources);
+  }
+
+  /** Whether the winner is an old record that has been deleted from its collection. */
+  hasLostFormer(id: string): boolean {
+    const [winner] = this.headsOf({ id, part: MAIN });
+    return winner !== undefined && this.#document.hasLostFormer(winner);
+  }
+
   /** Why a node that has never seen the edit would refuse it. It is verified once for each state of users and members. */
   problemOf(edit: Edit): Promise<SignatureProblem | undefined> {
     const { signatures, trust } = this.#context;
@@ -175,6 +192,25 @@ export class EditLog implements Service {
     drafts: readonly Draft[],
     call: CallContext,
   ): Promise<void> {
+    const edits = await this.signAll(resource, drafts, call);
+    endDryRun(call);
+    call.beginChange?.();
+    const published = this.#document.all();
+    const replaced = published.filter(({ edit }) =>
+      edits.some((each) => isSamePart(each, edit) && hasSeen(each, edit)),
+    );
+    await this.#document.write(edits, [...replaced, ...oldDeletions(published)]);
+    for (const edit of edits) this.#accept(edit);
+    // The reconciler tries again, and logs the error.
+    await this.#saving.add().catch(() => this.#reconciler.trigger());
+  }
+
+  /** Signs changes of one resource as the caller, without storing them. @throws MeshError PERMISSION_DENIED */
+  async signAll(
+    resource: Pick<Edit, "id" | "name">,
+    drafts: readonly Draft[],
+    call: CallContext,
+  ): Promise<Edit[]> {
     const heads = [...this.partsOf(resource.id).values()].flat();
     const { nodes, now } = this.#context;
     const shared = {
@@ -188,16 +224,26 @@ export class EditLog implements Service {
     const edits: Edit[] = [];
     for (const draft of drafts)
       edits.push(await this.#sign({ ...shared, ...this.#order(resource.id, draft) }, call));
-    endDryRun(call);
-    call.beginChange?.();
-    const published = this.#document.all();
-    const replaced = published.filter(({ edit }) =>
-      edits.some((each) => isSamePart(each, edit) && hasSeen(each, edit)),
-    );
-    await this.#document.write(edits, [...replaced, ...oldDeletions(published)]);
-    for (const edit of edits) this.#accept(edit);
-    // The reconciler tries again, and logs the error.
-    await this.#saving.add().catch(() => this.#reconciler.trigger());
+    return edits;
+  }
+
+  /**
+   * Stores an edit that was signed earlier, unless a later one has been made since. It takes effect once it is verified.
+   *
+   * @param record ignored if it is of another kind
+   * @throws MeshError as `Collection.put`
+   */
+  async publish(record: unknown): Promise<void> {
+    const edit = this.decode(record);
+    if (edit === undefined) return;
+    await this.adopt();
+    const [winner] = this.headsOf(edit);
+    if (winner !== undefined && winnerFirst(winner, edit) <= 0) return;
+    const replaced = this.#document
+      .all()
+      .filter((each) => isSamePart(each.edit, edit) && hasSeen(edit, each.edit));
+    await (isFormer(edit) ? this.#document.putFormer(edit) : this.#document.write([edit], replaced));
+    await this.adopt();
   }
 
   /** Deletes an unverified edit from the document. */

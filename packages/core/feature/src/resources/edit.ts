@@ -72,6 +72,12 @@ export function decode(record: EditRecord, kind: string, sources: readonly Forme
   return fields?.kind === kind ? { ...fields, record, signature, digest: digestOf(text) } : undefined;
 }
 
+/** Like `decode`, for any value. One that is no record of this store may be a bare record of the first source. */
+export function decodeAny(value: unknown, kind: string, sources: readonly FormerSource[]): Edit | undefined {
+  const record = recordSchema.safeParse(value).data;
+  return record ? decode(record, kind, sources) : sources[0]?.read(Object(value) as object);
+}
+
 export function isFormer({ record }: Edit): boolean {
   return "source" in record;
 }

@@ -23,6 +23,7 @@ export function conflictsOf<Spec extends object>(store: Store<Spec>): Conflict[]
 /** For `Feature.signedRecords`. Lost edits and deletions are listed too, since new nodes have to verify them. */
 export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): Promise<SignedRecord[]> {
   const { log } = store;
+  const { inReview } = store.behaviour;
   const listed = async (edit: Edit, suffix = "") => ({
     key: `${edit.part === MAIN ? "" : `${edit.part}/`}${edit.name}${suffix}`,
     signature: edit.signature,
@@ -36,8 +37,9 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
     const isDeletion = winner.content === null;
     records.push({
       ...(await listed(winner)),
-      isInEffect: true,
-      isObsolete: isDeletion,
+      isInEffect: inReview !== "stops" || isDeletion || !(await store.isUnderReview(winner.name)),
+      isObsolete: isDeletion || store.find(winner.name) === undefined,
+      stopsWithTheft: inReview === "stops",
       renew: (call) => store.confirm(winner, [], call),
       remove: isDeletion ? undefined : (call) => apply(store, { ...winner, content: null }, call),
     });
@@ -54,7 +56,7 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
   for (const edit of log.unverified()) {
     records.push({
       ...(await listed(edit, " (unverified)")),
-      isInEffect: false,
+      isInEffect: inReview === "restricts" && edit.content !== null,
       renew: (call) => apply(store, edit, call),
       async remove({ requester }) {
         demandAll(requester, store.rightsOf(edit));

@@ -7,7 +7,7 @@ import { type Access, fieldError, MeshError } from "@pi-controller/schema";
 import type { RequiredRights } from "../signatures.ts";
 import { refusalOf } from "../signing.ts";
 import type { Behaviour, ResourceContext, Stored } from "./behaviour.ts";
-import { type Edit, MAIN, winnerFirst } from "./edit.ts";
+import { type Edit, type EditRecord, MAIN, winnerFirst } from "./edit.ts";
 import { type Draft, EditLog } from "./edit-log.ts";
 import { type Contents, SpecFormat, winningContents } from "./spec-format.ts";
 
@@ -54,6 +54,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       kind: kind.kind,
       sources: behaviour.formerly?.sources ?? [],
       endedWithAuthor: behaviour.formerly?.endedWithAuthor ?? false,
+      ownCopy: behaviour.formerly?.ownCopy,
       rightsOf: (edit) => (this.#format.isValid(edit) ? (edit.rights ?? this.rightsOf(edit)) : undefined),
       onChange: (id) => this.#update(id),
       onOverruled: behaviour.onOverruled,
@@ -69,13 +70,13 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** In order of name. */
   all(): Stored<Spec>[] {
-    return [...this.#index().values()].map((resource) => this.#inForce(resource));
+    return [...this.#index().keys()].flatMap((name) => this.find(name) ?? []);
   }
 
   /** @param name may be left out for a kind without a key */
   find(name = this.kind.kind): Stored<Spec> | undefined {
     const resource = this.#index().get(name);
-    return resource && this.#inForce(resource);
+    return resource && !this.#isGone(resource) ? this.#inForce(resource) : undefined;
   }
 
   /** @throws MeshError NOT_FOUND */
@@ -88,7 +89,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** The entity tag, which is `none` if the resource does not exist. */
   revisionOf(name = this.kind.kind): string {
-    return this.#index().get(name)?.revisionId ?? "none";
+    return this.find(name)?.revisionId ?? "none";
   }
 
   /** Calls back when a resource, its conflicts or its unverified edits have changed. */
@@ -103,7 +104,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** @throws MeshError NOT_FOUND; as `edit` */
   delete(name: string, call: CallContext): Promise<void> {
-    return this.edit(name, () => void this.require(name), call);
+    return this.edit(name, () => void (this.isContested(name) || this.require(name)), call);
   }
 
   /**
@@ -116,11 +117,10 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       await this.log.adopt();
       requireRevision(this.revisionOf(name), capitalized(this.subjectOf(name)), call);
       const id = options.replaces?.id ?? this.idOf(name) ?? this.#unusedId(name);
-      const parts = this.log.partsOf(id);
       const stored = this.#byId.get(id);
-      const before = stored && this.#inForce(stored).spec;
+      const before = stored && !this.#isGone(stored) ? this.#inForce(stored).spec : undefined;
       const after = await this.#checked({ id, name, before }, await update(before), call);
-      const drafts = await this.#draftsFor(parts, { before, after }, options);
+      const drafts = await this.#draftsFor(id, { before, after }, options);
       const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
       if (drafts.length === 0) endDryRun(call);
       else await this.log.commit(resource, drafts, call);
@@ -129,6 +129,21 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       if (drafts.length > 0)
         await this.behaviour.afterEdit?.({ name: resource.name, revision, before, after }, call);
     });
+  }
+
+  /**
+   * Signs a spec now, for `log.publish` to store later and on any node. The kind must have no parts, and its checks do not run.
+   *
+   * @throws MeshError PERMISSION_DENIED
+   */
+  async prepare(spec: Spec, call: CallContext): Promise<EditRecord> {
+    const name = this.kind.nameOf(spec);
+    const id = this.idOf(name) ?? this.#unusedId(name);
+    const heads = this.log.headsOf({ id, part: MAIN });
+    const content = this.#format.split(this.#withIds(spec)).get(MAIN) ?? null;
+    const draft = { part: MAIN, content, heads, replaces: heads.slice(0, 1), rank: "usual" } as const;
+    const [edit] = await this.log.signAll({ id, name }, [draft], call);
+    return (edit as Edit).record;
   }
 
   /** Signs an accepted edit's content again, which replaces these heads. The kind's checks do not run, as nothing changes. */
@@ -169,6 +184,20 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     return [...losers, ...unverified].flatMap((edit) => this.specWith(edit) ?? []);
   }
 
+  /** What the newer edits that this node cannot verify would save. Anybody may have written them. */
+  unverified(): Pick<Stored<Spec>, "changedAt" | "changedBy" | "name" | "spec">[] {
+    return this.log.unverified().flatMap((edit) => {
+      const spec = this.#format.isValid(edit) ? this.specWith(edit) : undefined;
+      return spec ? [{ name: edit.name, spec, changedAt: edit.changedAt, changedBy: edit.changedBy }] : [];
+    });
+  }
+
+  /** The accepted edits that have deleted a resource. */
+  deletions(): Edit[] {
+    const winners = this.log.ids().flatMap((id) => this.log.headsOf({ id, part: MAIN })[0] ?? []);
+    return winners.filter(({ content }) => content === null);
+  }
+
   /** Whether it has a newer edit that this node cannot verify. That may be a deletion whose author is under review. */
   isContested(name = this.kind.kind): boolean {
     const id = this.idOf(name) ?? name;
@@ -187,8 +216,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   idOf(name: string): string | undefined {
     const existing = this.#index().get(name);
     if (existing !== undefined) return existing.id;
-    const winners = this.log.ids().flatMap((id) => this.log.headsOf({ id, part: MAIN })[0] ?? []);
-    return winners.filter((edit) => edit.content === null && edit.name === name).sort(winnerFirst)[0]?.id;
+    return this.deletions()
+      .filter((edit) => edit.name === name)
+      .sort(winnerFirst)[0]?.id;
   }
 
   nameOfId(id: string): string {
@@ -268,23 +298,26 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     const spec = (await this.behaviour.check?.(wanted, before, call)) ?? wanted;
     if ((this.#index().get(nameOf(spec))?.id ?? id) !== id)
       throw new MeshError("ALREADY_EXISTS", `${capitalized(this.subjectOf(nameOf(spec)))} already exists`);
-    if (before === undefined && this.#byId.size >= limit)
+    if (before === undefined && this.all().length >= limit)
       throw new MeshError("RESOURCE_EXHAUSTED", `There can be at most ${limit} ${noun}s`);
     return spec;
   }
 
   /** One for each part that changes, or that new nodes would refuse as it is. */
   async #draftsFor(
-    parts: ReadonlyMap<string, readonly Edit[]>,
+    id: string,
     { after, before }: { readonly before: Spec | undefined; readonly after: Spec | undefined },
     { replaces: resolved }: EditOptions,
   ): Promise<Draft[]> {
+    const parts = this.log.partsOf(id);
     const current = winningContents(parts);
+    // Other nodes may have accepted an edit that this one cannot verify, so deleting that needs a signature too.
+    const contested = this.log.unverified().flatMap((edit) => (edit.id === id ? [edit.part] : []));
     const wanted: Contents =
       after === undefined ? new Map() : this.#format.split(this.#withIds(after), current.get(MAIN));
     const rank = this.behaviour.isCautious?.(after, before) === true ? "cautious" : "usual";
     const drafts: Draft[] = [];
-    for (const part of new Set([...current.keys(), ...wanted.keys()])) {
+    for (const part of new Set([...current.keys(), ...wanted.keys(), ...(after ? [] : contested)])) {
       const heads = parts.get(part) ?? [];
       const [winner] = heads;
       const content = wanted.get(part) ?? null;
@@ -294,7 +327,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
         isDeepStrictEqual(content, winner?.content ?? null) &&
         (part !== MAIN || isDeepStrictEqual(before, this.specOf(current))) &&
         resolved?.part !== part &&
-        (winner === undefined || (await this.#isUndisputed(winner)));
+        !contested.includes(part) &&
+        (!winner?.content || (await this.log.problemOf(winner)) === undefined);
       if (!isKept)
         drafts.push({
           part,
@@ -305,13 +339,6 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
         });
     }
     return drafts;
-  }
-
-  async #isUndisputed(winner: Edit): Promise<boolean> {
-    const isContested = this.log
-      .unverified()
-      .some(({ id, part }) => id === winner.id && part === winner.part);
-    return !isContested && (winner.content === null || (await this.log.problemOf(winner)) === undefined);
   }
 
   #unusedId(name: string): string {
@@ -370,6 +397,14 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     }
     this.#byName = index;
     return index;
+  }
+
+  #isGone(resource: Stored<Spec>): boolean {
+    const { behaviour, log } = this;
+    return (
+      (behaviour.formerly?.endedWithRecord && log.hasLostFormer(resource.id)) ||
+      behaviour.isGone?.(resource) === true
+    );
   }
 
   #inForce(resource: Stored<Spec>): Stored<Spec> {

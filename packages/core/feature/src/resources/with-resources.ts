@@ -20,11 +20,13 @@ export function withResources<Own extends object>(
     const { backup = {} } = store.behaviour;
     return backup === false ? [] : backupOf(store, backup);
   });
+  // A feature may bring its own handler for a standard procedure.
+  const replaced = new Set(own.procedures?.map(({ definition }) => definition));
   return {
     ...own,
     resources: stores,
     procedures: [
-      ...stores.flatMap(standardProcedures),
+      ...stores.flatMap(standardProcedures).filter(({ definition }) => !replaced.has(definition)),
       ...stores.map(historyProcedure),
       ...backups.map(({ procedure }) => procedure),
       ...(own.procedures ?? []),

@@ -158,7 +158,7 @@ describe("a block", () => {
   it("applies while its rule is suspended", async () => {
     const home = await homeWith();
     await home.set("pump", "on");
-    home.removeUser("ada");
+    home.removeAsStolen("ada");
     await home.run(100);
     expect(isOn(home)).toBe(false);
   });

@@ -255,7 +255,7 @@ export class Home {
   }
 
   /** Suspends the rules that this user has saved. */
-  removeUser(name: string): void {
+  removeAsStolen(name: string): void {
     this.#removedUsers.add(name);
     this.#trust.emit();
   }

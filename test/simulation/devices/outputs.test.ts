@@ -258,7 +258,7 @@ describe("after a restart", () => {
       "bea",
     );
     await home.set("pump", "on");
-    home.removeUser("bea");
+    home.removeAsStolen("bea");
     await home.reboot();
     expect(level(home)).toBe("high");
   });

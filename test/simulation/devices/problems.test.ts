@@ -64,7 +64,7 @@ it("lists an alarm on every node while it is raised", async () => {
 
 it("lists a rule while it is suspended", async () => {
   const home = await homeWith(keepWarm);
-  home.removeUser("ada");
+  home.removeAsStolen("ada");
   expect(await home.problems()).toMatchObject([
     { title: "The rule frost is suspended", family: { devices: ["heater"] } },
   ]);

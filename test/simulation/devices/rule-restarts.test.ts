@@ -262,7 +262,7 @@ describe("an interrupted pause", () => {
     ],
     ["disabling", (home) => home.call(disableRule, { name: "pause" })],
     ["deleting", (home) => home.call(deleteRule, { name: "pause" })],
-    ["a suspension", async (home) => home.removeUser("ada")],
+    ["a suspension", async (home) => home.removeAsStolen("ada")],
     ["an outage of two days", (home) => home.reboot(() => home.run(48 * 60 * MINUTE_MS))],
     ["an emergency stop", (home) => home.call(stopPins, node).then(() => home.call(clearStop, node))],
   ])("is reported once, and never finished, after %s", async (_cause, interrupt) => {

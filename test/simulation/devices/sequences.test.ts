@@ -345,7 +345,7 @@ describe("rights", () => {
 
   it("ends when its author is removed", async () => {
     const { home, onAfter } = await started();
-    home.removeUser("ada");
+    home.removeAsStolen("ada");
     expect(await onAfter(1)).toBe("");
     await expect(home.set("run", "on")).rejects.toThrow("Its author");
   });

@@ -241,7 +241,7 @@ describe.each([
 
   it("keeps its off when both resume together", async () => {
     const home = await homeWithBoth(COLD, { frost: "off", other: "off" });
-    home.removeUser("ada");
+    home.removeAsStolen("ada");
     home.restoreUser("ada");
     expect(await isOnAt(home, COLD)).toBe(false);
   });
@@ -300,7 +300,7 @@ describe("after a restart, a thermostat's output", () => {
     async (afterRestart) => {
       const home = await homeAt(COLD, { heater: { afterRestart } });
       home.kill();
-      home.removeUser("bea");
+      home.removeAsStolen("bea");
       await home.begin();
       expect(await isOnAt(home, COLD, 60)).toBe(false);
       expect((await home.state("heater")).reason?.text).toBe(

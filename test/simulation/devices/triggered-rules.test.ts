@@ -137,7 +137,7 @@ describe("a rule whose author is removed", () => {
   it("switches off what it has switched on", async () => {
     const home = await homeWith({ hot, cool });
     await isOnAt(home, 35);
-    home.removeUser("ada");
+    home.removeAsStolen("ada");
     expect(await isOnAt(home, 35)).toBe(false);
   });
 
@@ -145,7 +145,7 @@ describe("a rule whose author is removed", () => {
     const home = await homeWith({ hot }, { afterRestart: "last" });
     await isOnAt(home, 35);
     home.kill();
-    home.removeUser("ada");
+    home.removeAsStolen("ada");
     await home.begin();
     expect(isOn(home)).toBe(false);
   });
@@ -153,7 +153,7 @@ describe("a rule whose author is removed", () => {
   it("leaves on what a person has switched on", async () => {
     const home = await homeWith({ hot });
     await home.set("fan", "on");
-    home.removeUser("ada");
+    home.removeAsStolen("ada");
     expect(await isOnAt(home, 35)).toBe(true);
   });
 });

@@ -127,7 +127,7 @@ describe("a versioned setting", () => {
   it("can be replaced on a node that cannot verify it", async () => {
     const { mesh, own, set } = await startMesh("a");
     for (const colour of ["red", "green", "blue"]) await set("a", colour);
-    mesh.removeUser("ada");
+    mesh.users.removeAsStolen("ada");
     await mesh.add("b");
     await set("b", "white", { user: "bea" });
     expect(own("a")?.colour).toBe("white");
@@ -136,7 +136,7 @@ describe("a versioned setting", () => {
   it("is listed as obsolete once it is deleted, also on a node that cannot verify that", async () => {
     const { list, mesh, set } = await startMesh("a");
     await set("a", null);
-    mesh.removeUser("ada");
+    mesh.users.removeAsStolen("ada");
     await mesh.add("b");
     expect([...(await list("a")), ...(await list("b"))]).toMatchObject([
       { isObsolete: true },
@@ -150,7 +150,7 @@ describe("a renewed signature", () => {
     const { document, list, mesh, own, set, settle } = await startMesh("a", "b");
     await set("a", "red");
     mesh.partition(["b"]);
-    mesh.removeUser("ada");
+    mesh.users.removeAsStolen("ada");
     await (await list("a"))[0]?.renew(mesh.caller({ user: "bea" }));
     const renewed = document.get(KEY);
     await settle();
@@ -302,7 +302,7 @@ describe("a cautious edit", () => {
         user: "bob",
         version: lamp("a").settings.records.newVersion(KEY, { isCautious: true }),
       });
-    mesh.removeUser("bob");
+    mesh.users.removeAsStolen("bob");
     await mesh.add("b");
     await set("b", "blue", { version: lamp("b").settings.records.newVersion(KEY) });
     expect(own("a")?.colour).toBe("blue");

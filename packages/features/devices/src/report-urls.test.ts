@@ -88,7 +88,7 @@ describe("revoking a report URL", () => {
     const { home } = await start();
     home.mesh.crash("b");
     await home.mesh.call(revokeReportUrl, { name, allowPending: true }, { user: "kim" });
-    home.mesh.removeUser("kim");
+    home.mesh.users.removeAsStolen("kim");
     const source = home.feature("a").signedRecords?.find(({ kind }) => kind === "report-url-revocation");
     expect(await source?.list()).toMatchObject([{ problem: "user-removed", isObsolete: false }]);
   });

@@ -169,7 +169,7 @@ describe("an uploaded image", () => {
   it("reaches a new node after its uploader was removed, once it is renewed", async () => {
     await upload("one");
     await statesBecome("ready", "ready");
-    mesh.removeUser("ada");
+    mesh.users.removeAsStolen("ada");
     const caller = mesh.users.signer("grace");
     const late = await startInCluster("late");
     await statesBecome("failed", "ready", "ready");

@@ -44,11 +44,17 @@ describe("a grant to trigger a schedule", () => {
     await expect(grantAs("ada", "nothing")).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
-  it("is rejected on another node, or after its user is removed", async () => {
+  it("is rejected on another node, or after the theft of its user", async () => {
     const { mesh, trigger } = await granted();
     await expect(trigger("pi-c")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
-    mesh.removeUser("ada");
+    mesh.users.removeAsStolen("ada");
     await expect(trigger()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+  });
+
+  it("outlives its user", async () => {
+    const { mesh, trigger } = await granted();
+    mesh.removeUser("ada");
+    await expect(trigger()).resolves.toMatchObject({ submittedBy: "ada" });
   });
 
   it("does not authorize a different program, target or sender", async () => {

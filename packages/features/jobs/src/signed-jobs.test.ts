@@ -35,7 +35,7 @@ it("lists a job's deletion as valid, so that it is carried over to a new passwor
 it("keeps a paused job paused when it is renewed", async () => {
   const { admin, list, mesh } = await createMesh();
   await mesh.call(pauseJob, { id });
-  mesh.removeUser("ada");
+  mesh.users.setProblem("ada", "user-removed");
   const [lapsed] = await list();
   expect(lapsed).toMatchObject({ problem: "user-removed", isInEffect: true, wasVerified: true });
   await lapsed?.renew(admin);

@@ -71,7 +71,7 @@ describe("a protection", () => {
   it("holds on a node that joins after its signer was removed", async () => {
     const mesh = await startMesh("a", "boiler");
     await mesh.call(protectNode, { node: mesh.node("boiler").id, reason: "heating" }, { user: "bob" });
-    mesh.removeUser("bob");
+    mesh.users.removeAsStolen("bob");
     await mesh.add("new");
 
     const plan = await mesh.call(planPower, shutDownAll, { at: "new" });

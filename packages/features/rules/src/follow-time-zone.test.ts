@@ -95,7 +95,7 @@ it("moves a disabled rule without enabling it", async () => {
 
 it("does not revive the rule of a deleted user", async () => {
   const home = await homeWithRule();
-  home.removeUser("bob");
+  home.users.removeAsStolen("bob");
   await home.clock.advance(1_000);
   await changeZone(home);
   expect((await home.rule()).status).toBe("suspended");

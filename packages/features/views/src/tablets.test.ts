@@ -51,10 +51,17 @@ it("keeps a tablet logged in when the node that paired it is removed", async () 
   expect(await allowed("update")).toEqual(["lamp"]);
 });
 
-it("refuses a tablet once the user who paired it is removed", async () => {
+it("lets a tablet in after the user who paired it is removed", async () => {
   const { allowed, mesh } = await paired();
   await allowed("get");
   mesh.removeUser("bob");
+  expect(await allowed("get")).toBeDefined();
+});
+
+it("refuses a tablet once the user who paired it is removed as stolen", async () => {
+  const { allowed, mesh } = await paired();
+  await allowed("get");
+  mesh.users.removeAsStolen("bob");
   expect(await allowed("get")).toBeUndefined();
 });
 
@@ -77,7 +84,7 @@ it("obeys only the restrictions of a view whose signature lapsed while the node 
   await mesh.stop("b");
   const items = [{ device: "lamp", readOnly: true }, "cellar"];
   await mesh.call(setView, { name: "hall", items }, { user: "ann" });
-  mesh.removeUser("ann");
+  mesh.users.removeAsStolen("ann");
   await mesh.start("b");
   expect([await allowed("get"), await allowed("update")]).toEqual([["lamp"], []]);
 });
@@ -87,7 +94,7 @@ it("obeys a removal whose signature lapsed while the node was off", async () => 
   await allowed("get");
   await mesh.stop("b");
   await mesh.call(deleteTablet, { name: "kitchen" }, { user: "ann" });
-  mesh.removeUser("ann");
+  mesh.users.removeAsStolen("ann");
   await mesh.start("b");
   expect(await allowed("get")).toBeUndefined();
 });
@@ -118,7 +125,7 @@ it("lists a tablet that cannot log in until it is removed", async () => {
   const { mesh } = await paired();
   const problems = () => mesh.peer("a").features.views.problems?.onRequest?.();
   expect(await problems()).toEqual([]);
-  mesh.removeUser("bob");
+  mesh.users.removeAsStolen("bob");
   expect(await problems()).toMatchObject([{ title: "The wall tablet kitchen cannot log in" }]);
   await mesh.call(deleteTablet, { name: "kitchen" });
   expect(await problems()).toEqual([]);
@@ -175,9 +182,9 @@ describe("the backup of tablets", () => {
     expect(await tabletAt(mesh)).toBeUndefined();
   });
 
-  it("leaves out a tablet whose user was removed", async () => {
+  it("leaves out a tablet whose user was stolen", async () => {
     const { mesh } = await paired();
-    mesh.removeUser("bob");
+    mesh.users.removeAsStolen("bob");
     expect(await partOf(mesh).save()).toBeUndefined();
   });
 

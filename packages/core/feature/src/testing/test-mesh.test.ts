@@ -199,16 +199,27 @@ describe("TestMesh", () => {
     ]);
   });
 
-  it("rejects the signatures of a removed user, and those made on a removed node", async () => {
+  it("rejects the signatures of a stolen user, and those made on a removed node", async () => {
     const { at, mesh } = await startMesh("a", "b");
     const callers = [mesh.caller(), mesh.caller({ user: "bob" }), mesh.caller({ at: "b" })];
     const signatures = await Promise.all(callers.map((caller) => caller.signIntent(DIGEST, 1_000)));
-    mesh.removeUser("bob");
+    mesh.users.removeAsStolen("bob");
     await mesh.remove("b");
     const problems = signatures.map((signature) =>
       at("a").signatures.problemOf({ signature, digest: DIGEST, rights: [] }),
     );
     expect(await Promise.all(problems)).toEqual([undefined, "user-removed", "node-removed"]);
+  });
+
+  it("accepts only the signatures that a removed user has made before", async () => {
+    const { at, mesh } = await startMesh("a");
+    const sign = (validForMs: number) => mesh.caller().signIntent(DIGEST, validForMs);
+    const before = await sign(1_000);
+    mesh.removeUser("ada");
+    const problems = [before, await sign(2_000)].map((signature) =>
+      at("a").signatures.problemOf({ signature, digest: DIGEST, rights: [] }),
+    );
+    expect(await Promise.all(problems)).toEqual([undefined, "user-removed"]);
   });
 
   it("rejects only the earlier signatures of a user whose logins were ended", async () => {

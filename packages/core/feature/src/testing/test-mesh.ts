@@ -209,8 +209,9 @@ export class TestMesh<Declared extends Manifest, Each extends Features> {
     await this.peers[0]?.node.documents.mesh.collection(nodesCollection).delete(id);
   }
 
+  /** What they have signed stays valid. For a theft, use `users.removeAsStolen`. */
   removeUser(user: string): void {
-    this.users.setProblem(user, "user-removed");
+    this.users.removeUser(user);
   }
 
   /** Separates these groups from each other and from the remaining nodes. Replaces the previous partition. */

@@ -24,6 +24,9 @@ export class TestSignatures {
   readonly #loginSerials = new Map<string, number>();
   readonly #removedNodes = new Set<NodeId>();
   readonly #stolenUsers = new Set<string>();
+  readonly #made = new Set<string>();
+  /** The signatures that have outlived their users, each with its signer as they were. */
+  readonly #kept = new Map<string, Requester>();
 
   observe(listener: () => void): Unsubscribe {
     this.#listeners.add(listener);
@@ -38,10 +41,12 @@ export class TestSignatures {
       idempotencyKey: undefined,
       timeoutMs: 10_000,
       evidence: async () => user,
-      signIntent: async (digest, validForMs) =>
-        login === undefined
-          ? `${user}/${digest}`
-          : [user, digest, login.node, login.now() + validForMs, this.#loginSerialOf(user)].join("/"),
+      signIntent: async (digest, validForMs) => {
+        const origin = login ? [login.node, login.now() + validForMs, this.#loginSerialOf(user)] : [];
+        const signature = [user, digest, ...origin].join("/");
+        this.#made.add(signature);
+        return signature;
+      },
     };
   }
 
@@ -52,7 +57,19 @@ export class TestSignatures {
     this.notify();
   }
 
+  /** What the user has validly signed so far stays valid, with their present rights. Later signatures fail. */
+  removeUser(user: string): void {
+    const signer = requesterOf(user, this.#rights.get(user));
+    for (const signature of this.#made) {
+      const signed = parse(signature);
+      if (signed.user === user && this.#problemOf(signature, signed.digest) === undefined)
+        this.#kept.set(signature, signer);
+    }
+    this.setProblem(user, "user-removed");
+  }
+
   removeAsStolen(user: string): void {
+    for (const [signature, { userId }] of this.#kept) if (userId === user) this.#kept.delete(signature);
     this.#stolenUsers.add(user);
     this.setProblem(user, "user-removed");
   }
@@ -88,7 +105,8 @@ export class TestSignatures {
       problemOf: async ({ digest, rights, signature }) => {
         const problem = this.#problemOf(signature, digest);
         if (problem !== undefined) return problem;
-        if (refusalOf(this.#requester(parse(signature).user), rights) !== undefined) return "right-lost";
+        const signer = this.#kept.get(signature) ?? this.#requester(parse(signature).user);
+        if (refusalOf(signer, rights) !== undefined) return "right-lost";
         accepted.add(digest);
         return undefined;
       },
@@ -105,16 +123,16 @@ export class TestSignatures {
       },
       verifyIntent: async (signature, digest, options) => {
         const { expiresAtMs, user } = parse(signature);
-        const isExpired = options?.isLasting !== true && now() > expiresAtMs;
+        const isExpired = options?.isLasting !== true && (now() > expiresAtMs || isRemoved(user));
         if (isExpired || this.#problemOf(signature, digest) !== undefined)
           throw new MeshError("UNAUTHENTICATED", "The signature is not valid");
-        return this.#requester(user);
+        return this.#kept.get(signature) ?? this.#requester(user);
       },
       recallIntent: (signature) => {
         const { node, user } = parse(signature);
-        const signer = isRemoved(user) ? undefined : this.#requester(user);
+        const signer = this.#kept.get(signature) ?? (isRemoved(user) ? undefined : this.#requester(user));
         const lapse = this.#problems.get(user) === "credential-revoked" ? "revoked" : "gone";
-        const credential = this.#problems.has(user) ? lapse : "valid";
+        const credential = this.#problems.has(user) && !this.#kept.has(signature) ? lapse : "valid";
         // Roles have no rules here, so only an admin holds one.
         const holdsRole = () =>
           signer !== undefined && signer.refusal({ verb: "update", resource: "mesh" }) === undefined;
@@ -135,6 +153,7 @@ export class TestSignatures {
     const signed = parse(signature);
     if (signed.digest !== digest) return "invalid";
     if (this.#removedNodes.has(signed.node)) return "node-removed";
+    if (this.#kept.has(signature)) return undefined;
     const hasLoginEnded = signed.loginSerial < this.#loginSerialOf(signed.user);
     return this.#problems.get(signed.user) ?? (hasLoginEnded ? "login-ended" : undefined);
   }
@@ -144,10 +163,16 @@ export class TestSignatures {
   }
 
   #requester(user: string): Requester {
-    const refusal = (access: Access) =>
-      this.#rights.get(user)?.(access) === false ? "Not allowed" : undefined;
-    return { userName: user, userId: user, refusal };
+    return requesterOf(user, (access) => this.#rights.get(user)?.(access) !== false);
   }
+}
+
+function requesterOf(user: string, isAllowed: (access: Access) => boolean = () => true): Requester {
+  return {
+    userName: user,
+    userId: user,
+    refusal: (access) => (isAllowed(access) ? undefined : "Not allowed"),
+  };
 }
 
 function parse(signature: string) {

@@ -109,7 +109,7 @@ it("reverts an unsigned change or removal of a channel's record", async () => {
 it("keeps a channel's secret when its signature is renewed", async () => {
   const mesh = await meshWithChannel("abc");
   const list = (name: string) => mesh.pi(name).alerting.store.settings.records.list();
-  mesh.removeUser("ada");
+  mesh.users.removeAsStolen("ada");
   const [lapsed] = await list("b");
   expect(lapsed).toMatchObject({ description: "Alert channel phone (ntfy)", problem: "user-removed" });
   await lapsed?.renew(mesh.caller({ user: "bea" }));

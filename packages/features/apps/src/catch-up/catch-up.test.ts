@@ -346,7 +346,7 @@ describe("without a valid signature", () => {
 
   it("the app of a removed user reaches no further node", async () => {
     const mesh = await onA("bob");
-    mesh.removeUser("bob");
+    mesh.users.removeAsStolen("bob");
     expect(serving(await labelB(mesh))).toEqual(["a"]);
     expect((await stateOfB(mesh))?.problem).toContain("has lapsed");
   });

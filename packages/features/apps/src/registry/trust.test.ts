@@ -115,7 +115,7 @@ describe("a stolen node", () => {
 it("keeps an app running after its signer was removed, and shows it to a new node once it is signed again", async () => {
   const mesh = await AppMesh.of();
   await mesh.up({ files: wikiFiles(), node: idOf("a") }, { user: "bob" });
-  mesh.removeUser("bob");
+  mesh.users.removeAsStolen("bob");
   await mesh.add("new");
   await mesh.clock.advance(MINUTE_MS);
   expect(mesh.serving()).toEqual(["a"]);

@@ -142,7 +142,7 @@ it("keeps running a schedule with pins after its author's logins end, until the 
   });
   mesh.users.endLogins("ada");
   await mesh.clock.advance(70_000);
-  mesh.removeUser("ada");
+  mesh.users.setProblem("ada", "user-removed");
   await mesh.clock.advance(60_000);
   expect(await mesh.runs(id)).toMatchObject([
     { state: "succeeded" },
@@ -173,7 +173,7 @@ it("gives no serial port to a schedule whose author has been removed", async () 
     needs,
   });
   await mesh.clock.advance(70_000);
-  mesh.removeUser("ada");
+  mesh.users.setProblem("ada", "user-removed");
   await mesh.clock.advance(60_000);
   expect(await mesh.runs(id)).toMatchObject([
     { state: "succeeded" },

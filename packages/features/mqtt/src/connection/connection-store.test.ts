@@ -104,7 +104,7 @@ describe("the MQTT connection", () => {
 
   it("reaches a new node with its password once a lapsed signature is renewed", async () => {
     const { join, mesh } = await meshWithConnection();
-    mesh.removeUser("ada");
+    mesh.users.removeAsStolen("ada");
     const b = await join("b");
     const [listed] = await b.signedRecords();
     expect(listed?.description).toBe("MQTT connection to broker with the role family");

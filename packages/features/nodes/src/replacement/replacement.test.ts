@@ -76,7 +76,7 @@ it("replaces a node that was revoked earlier", async () => {
 
 it("revokes a node although its settings cannot be signed", async () => {
   const scene = await Scene.start();
-  scene.mesh.removeUser("ada");
+  scene.mesh.users.removeAsStolen("ada");
   await scene.revokeByHand();
   expect(scene.placed).toEqual({});
 });

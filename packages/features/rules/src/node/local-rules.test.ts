@@ -150,7 +150,7 @@ describe("a suspended rule", () => {
   it("whose author was deleted keeps its block, but no demand", async () => {
     const home = await homeWith({ ...keep(closed, "lamp", "off"), onStale: "off", block: ["heater"] }, "kim");
     const setBlock = vi.spyOn(home.devices.blocks, "set");
-    home.removeUser("kim");
+    home.users.removeAsStolen("kim");
     expect((await home.rule()).problem).toMatch(/^Its author, kim, .* signatures renew/);
     expect(home.demands.get("lamp")).toEqual({ type: "suspended" });
     expect(setBlock.mock.lastCall?.[1]).toMatchObject({

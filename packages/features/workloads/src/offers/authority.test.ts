@@ -104,7 +104,7 @@ describe("a request to offer a Service", () => {
 
   it("stays in effect when its author is removed, and can be withdrawn on a node that joins later", async () => {
     await set({}, "bob");
-    world.mesh.removeUser("bob");
+    world.mesh.users.removeAsStolen("bob");
     await world.join("new", { addresses: [] });
     await world.settle();
     expect((await world.status())?.state).toBe("working");

@@ -256,7 +256,7 @@ describe("a weekly window", () => {
 
   it("stays closed once its signer is removed, and says so", async () => {
     const { list, log, mesh, pass } = await withWindow(["a"]);
-    mesh.removeUser("bob");
+    mesh.users.removeAsStolen("bob");
     await pass(140);
     expect(log).toEqual([]);
     expect((await list()).window).toMatchObject({ at: "01:10", nextAt: null });

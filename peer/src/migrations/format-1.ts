@@ -15,6 +15,7 @@ import * as rules from "@pi-controller/rules/migrations";
 import { type Clock, ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import type { Manifest } from "@pi-controller/schema";
 import * as views from "@pi-controller/views/migrations";
+import * as workloads from "@pi-controller/workloads/migrations";
 import { ownVault } from "../member/own-seal.ts";
 import { ACCEPTED, DOCUMENTS, RESOURCES } from "../storage/data-directory.ts";
 
@@ -39,6 +40,7 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
   [manifests.alerts, alerts],
   [manifests.backups, backups],
   [manifests.views, views],
+  [manifests.workloads, workloads],
 ];
 
 /** The files that format 1 no longer has. */

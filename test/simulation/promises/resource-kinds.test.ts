@@ -30,7 +30,6 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["pin-setting", "the pin policy", "pins/src/settings/conflicts.test.ts"],
   ["power-protection", "a protection", "power/src/protections.test.ts"],
   ["rule-change", "a rule", "rules/src/changes/splits.test.ts"],
-  ["service-offer", "an offer of a Service", "workloads/src/offers/conflicts.test.ts"],
   ["tablet", "a tablet", "views/src/conflicts.test.ts"],
   ["time-zone", "the time zone", "nodes/src/mesh-setting.test.ts"],
   ["update-setting", "the setting for updates", "upgrades/src/updates/conflicts.test.ts"],
@@ -39,6 +38,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
 
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
+  "It is in the resource store, and runs describeKind": ["service-offer"],
   "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
   "It only confirms the roster, whose winner is listed as unsigned if the two differ": ["node-label"],

@@ -1,6 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { afterLoading } from "@pi-controller/feature/state";
+import { withResources } from "@pi-controller/feature/resources";
 import type { KubeApi } from "@pi-controller/kube";
 import { implement, withDryRun } from "@pi-controller/procedures";
 import {
@@ -15,17 +15,14 @@ import { MeshError } from "@pi-controller/schema";
 import { askClusters } from "./ask-clusters.ts";
 import {
   deleteQuota,
-  deleteServiceOffer,
   getQuota,
-  getServiceOffer,
   listQuotas,
   listServiceOffers,
   listWorkloads,
   readPodLog,
   setQuota,
-  setServiceOffer,
 } from "./contract/index.ts";
-import { OfferStore, offersBackupPart, offersFormat } from "./offers/offer-store.ts";
+import { eventDataOf, OfferStore } from "./offers/offer-store.ts";
 import type { ClusterKey, OfferedPort, OffersContext, OffersPorts } from "./offers/ports.ts";
 import type { ClustersPort, WorkloadsContext } from "./ports.ts";
 import { failingWorkloadsCollection, workloadProblems } from "./problems/workload-problems.ts";
@@ -151,9 +148,20 @@ export interface ServiceOffers extends Feature {
 
 /** Offers Services of one cluster in another. Everything but the signed records is imported on first use. */
 export function serviceOffersFeature(context: OffersContext, ports: OffersPorts): ServiceOffers {
+  const { events, nodes } = context;
   const { clusters } = ports;
-  const file = context.state.open("offers", offersFormat);
-  const store = new OfferStore({ ...context, clusters }, file);
+  const store: OfferStore = new OfferStore(
+    { ...context, clusters },
+    {
+      check: async (offer, _before, call) => (await api()).check(offer, call),
+      show: async (stored) => (await api()).describe(store.offerOf(stored)),
+      afterEdit: ({ after, name }, { requester }) =>
+        events.emit(after === undefined ? "workloads.offer.deleted" : "workloads.offer.set", {
+          node: nodes.self,
+          data: { ...eventDataOf(name), by: requester.userName },
+        }),
+    },
+  );
   const changed = new Emitter<void>((error) =>
     context.logger.error({ error }, "A listener for offered ports failed"),
   );
@@ -162,6 +170,9 @@ export function serviceOffersFeature(context: OffersContext, ports: OffersPorts)
     return new OfferService({ ...context, ...ports, store }, () => changed.emit());
   });
   const api = async () => (await offers.load()).api;
+  /** The cluster's page asks in every mesh, and must not load the rest for an empty list. */
+  const describeAll = (cluster?: string) =>
+    Promise.all(store.active(cluster).map(async (offer) => (await api()).describe(offer)));
   const updates = new Reconciler(context, {
     async pass() {
       if (offers.loaded !== undefined || store.hasWorkHere()) await (await offers.load()).update();
@@ -181,40 +192,30 @@ export function serviceOffersFeature(context: OffersContext, ports: OffersPorts)
     );
     update();
   });
-  return {
+  return withResources([store.resources], {
     procedures: [
       implement(listServiceOffers, async ({ cluster }) => {
         if (cluster !== undefined) store.requireCluster(cluster);
-        const found = store.active(cluster);
-        // The cluster's page asks in every mesh, and must not load the rest for an empty list.
-        return { items: found.length === 0 ? [] : (await api()).describe(found) };
+        return { items: await describeAll(cluster) };
       }),
-      implement(getServiceOffer, async (identity, call) => (await api()).get(identity, call)),
-      withDryRun(implement(setServiceOffer, async (request, call) => (await api()).set(request, call))),
-      withDryRun(
-        implement(deleteServiceOffer, async (identity, call) => (await api()).delete(identity, call)),
-      ),
       implement(reportKeyOnServer, async ({ cluster }) => (await api()).ownKey(cluster)),
     ],
     problems: {
       async onRequest() {
-        if (file.isUnreadable || store.active().length === 0) return [];
+        if (store.active().length === 0) return [];
         const { offerProblems } = await import("./offers/offer-problems.ts");
-        return offerProblems((await api()).describe(store.active()));
+        return offerProblems(await describeAll());
       },
     },
-    offeredPorts: () => (file.isUnreadable ? [] : (offers.loaded?.offeredPorts() ?? [])),
+    offeredPorts: () => offers.loaded?.offeredPorts() ?? [],
     knowsOfferedPorts() {
       const cluster = clusters.ownNode.get()?.cluster;
-      if (cluster === undefined || !isLoaded || file.isUnreadable) return false;
+      if (cluster === undefined || !isLoaded) return false;
       if (store.active(cluster.id).length === 0) return store.isCleanedUp(cluster);
       return offers.loaded?.hasReportedAll(cluster.id) === true;
     },
     noteFiltered: (filtered) => offers.loaded?.noteFiltered(filtered),
     observeOffers: (listener) => changed.on(listener),
-    signedRecords: [store.records],
-    conflicts: () => store.records.conflicts(),
-    backupParts: [offersBackupPart(store)],
-    services: [afterLoading([file], store), offers, afterLoading([file], watch)],
-  };
+    services: [offers, watch],
+  } satisfies ServiceOffers);
 }

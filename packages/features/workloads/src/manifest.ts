@@ -13,17 +13,6 @@ export const manifest = defineManifest({
     quotas: readableByAll,
     "service-offers": readableByAll,
   },
-  stateFiles: {
-    /** The offers and withdrawals that this node has accepted, encrypted. */
-    offers: {
-      name: "service-offers",
-      backup: { part: "service-offers" },
-      ifLost: "the offers of Services are fetched from the mesh again",
-      whenFull: "refuse",
-      isSealed: true,
-    },
-  },
-  vaultSubject: "service offers",
   events: {
     "workloads.offer.set": meshEvent({ ...offer, by: z.string() }, ({ by, from, service, to }) =>
       eventText.info(`offered ${service} of cluster ${from} in cluster ${to} for ${by}`),

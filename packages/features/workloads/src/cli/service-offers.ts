@@ -3,9 +3,11 @@ import { MeshError } from "@pi-controller/schema";
 import {
   deleteServiceOffer,
   getServiceOffer,
+  getServiceOfferHistory,
   listServiceOffers,
   type ServiceOffer,
   setServiceOffer,
+  undoServiceOffer,
 } from "../contract/index.ts";
 
 const { columns } = table(
@@ -52,4 +54,5 @@ export const serviceOfferCommands: readonly CommandEntry[] = [
       state === "working" ? [] : ["The offer is saved, but does not work yet. The clusters keep trying."],
   }),
   command(deleteServiceOffer, { example: "home default mqtt edge", emptyText: "The offer was withdrawn." }),
+  command([getServiceOfferHistory, undoServiceOffer], { example: "home default mqtt edge" }),
 ];

@@ -1,4 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterSchema, dnsLabelSchema } from "./names.ts";
@@ -32,6 +33,19 @@ export const offerRequestSchema = offerIdentity.extend({
     .describe("Use only the nodes' addresses in this range, such as a VPN's (default: chosen for each node)"),
 });
 export type OfferRequest = z.infer<typeof offerRequestSchema>;
+
+const sideSchema = z.object({
+  uid: z.string().max(64),
+  /** The public key with which that cluster signs its reports, in base64url. */
+  reportKey: z.string().max(64),
+});
+
+const storedOfferSchema = z.object({
+  ...offerRequestSchema.shape,
+  /** Binds it to the two clusters as they were when it was saved. Older backups lack it. */
+  sides: z.object({ source: sideSchema, target: sideSchema }).optional(),
+});
+export type StoredOffer = z.infer<typeof storedOfferSchema>;
 
 export const offerStateSchema = z.enum(["working", "pending", "failing", "unknown"]);
 
@@ -73,40 +87,44 @@ export const listServiceOffers = procedure({
   http: { method: "GET", path: "/api/v2/service-offers" },
 });
 
-export const getServiceOffer = procedure({
-  name: "service-offers.get",
-  summary: "Show an offer of a Service, and whether it works",
-  input: offerIdentity,
-  output: serviceOfferSchema,
-  right: listServiceOffers.right,
-  errors: ["NOT_FOUND"],
-  isRevised: true,
-  http: { method: "GET", path },
+export const serviceOffers = defineResource({
+  kind: "service-offers",
+  noun: "offer",
+  limit: 1_000,
+  key: ["cluster", "namespace", "service", "to"],
+  spec: offerRequestSchema,
+  stored: storedOfferSchema,
+  shown: serviceOfferSchema,
+  page: "clusters",
+  rights: {
+    get: { verb: "list", resource: "service-offers" },
+    save: { verb: "update", resource: "service-offers", name: "cluster" },
+    delete: { verb: "delete", resource: "service-offers", name: "cluster" },
+  },
+  verbs: ["get", "set", "delete", "history", "undo"],
+  details: {
+    get: { summary: "Show an offer of a Service, and whether it works", http: { path } },
+    set: {
+      summary: "Let the pods of another cluster call a Service by name",
+      description:
+        "Opens a node port for each of the Service's ports, which only the two clusters can reach. It needs the right for both clusters, and both must be running.",
+      errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED", "UNAVAILABLE"],
+      http: { path },
+    },
+    delete: {
+      summary: "Stop offering a Service in another cluster",
+      description: "The Service itself stays. A cluster that is down removes its part when it is back.",
+      effect: "write",
+      http: { path },
+    },
+    history: { http: { path: `${path}/history` } },
+    undo: { http: { path: `${path}/undo` } },
+  },
 });
-
-export const setServiceOffer = procedure({
-  name: "service-offers.set",
-  summary: "Let the pods of another cluster call a Service by name",
-  description:
-    "Opens a node port for each of the Service's ports, which only the two clusters can reach. It needs the right for both clusters, and both must be running.",
-  input: offerRequestSchema,
-  output: serviceOfferSchema,
-  right: { verb: "update", resource: "service-offers", name: "cluster" },
-  changes: "configuration",
-  errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED", "UNAVAILABLE"],
-  isRevised: true,
-  http: { method: "PUT", path },
-});
-
-export const deleteServiceOffer = procedure({
-  name: "service-offers.delete",
-  summary: "Stop offering a Service in another cluster",
-  description: "The Service itself stays. A cluster that is down removes its part when it is back.",
-  input: offerIdentity,
-  output: z.null(),
-  right: { verb: "delete", resource: "service-offers", name: "cluster" },
-  changes: "configuration",
-  effect: "write",
-  isRevised: true,
-  http: { method: "DELETE", path },
-});
+export const {
+  get: getServiceOffer,
+  set: setServiceOffer,
+  delete: deleteServiceOffer,
+  history: getServiceOfferHistory,
+  undo: undoServiceOffer,
+} = serviceOffers.procedures;

@@ -1,17 +1,15 @@
+import { applyAll, restoreRequest } from "@pi-controller/feature/testing";
 import { DryRunPassed } from "@pi-controller/procedures";
 import { beforeEach, describe, expect, it } from "vitest";
 import {
   deleteServiceOffer,
-  getServiceOffer,
   listServiceOffers,
   MAX_OFFERS_PER_CLUSTER,
   setServiceOffer,
 } from "../contract/index.ts";
-import { type Offer, OWN, offersCollection } from "./offer-store.ts";
+import { OWN } from "./offer-store.ts";
 import { reportsCollection } from "./reports.ts";
 import { DB, TwoClusters } from "./two-clusters.fixture.ts";
-
-const KEY = "home/default/db/edge";
 
 let world: TwoClusters;
 beforeEach(async () => {
@@ -50,19 +48,6 @@ describe("a request to offer a Service", () => {
     expect(await world.status()).toBeUndefined();
   });
 
-  it("can be read back with its revision", async () => {
-    await set({ toName: "orders" });
-    let ifMatch: string[] = [];
-    const tell = ({ revision = "" }) => void (ifMatch = [revision]);
-    expect(await world.mesh.call(getServiceOffer, DB, { context: { tell } })).toMatchObject({
-      toName: "orders",
-    });
-    await world.mesh.call(setServiceOffer, DB, { context: { ifMatch } });
-    await expect(world.mesh.call(setServiceOffer, DB, { context: { ifMatch } })).rejects.toThrow(
-      "has changed",
-    );
-  });
-
   it("writes nothing in a dry run, which finds a taken name", async () => {
     const tryOut = (request: typeof DB) =>
       world.mesh.call(setServiceOffer, request, { context: { isDryRun: true } });
@@ -84,22 +69,38 @@ describe("a request to offer a Service", () => {
   });
 
   it("is restored from a backup", async () => {
-    await world.offer({ toName: "home-db" });
-    const { dispatcher, features, node } = world.mesh.peer("x");
+    const { dispatcher, features } = world.mesh.peer("x");
     const [part] = features.offers.backupParts ?? [];
-    const saved = part?.schema.parse(JSON.parse(JSON.stringify(await part.save())));
-    const request = {
-      calls: dispatcher,
-      context: world.mesh.caller(),
-      origin: { meshId: "m", node: node.id },
-      successorOf: () => undefined,
-    };
-    expect((await part?.compare?.(saved, request))?.differences).toEqual([]);
-    await world.mesh.call(deleteServiceOffer, DB);
-    for (const difference of (await part?.compare?.(saved, request))?.differences ?? [])
-      if ("apply" in difference) await world.mesh.run(difference.apply());
+    // As 0.4.0 saved it, without the clusters' keys.
+    const saved = part?.schema.parse([{ ...DB, toNamespace: "default", toName: "home-db" }]);
+    const request = restoreRequest({ calls: dispatcher, context: world.mesh.caller() });
+    await world.mesh.run(applyAll((await part?.compare?.(saved, request))?.differences ?? []));
     await world.settle();
     expect(await world.status()).toMatchObject({ toName: "home-db", state: "working" });
+  });
+
+  it("takes over the objects of the mesh that was restored, whatever their version", async () => {
+    await world.offer();
+    const { metadata, ...service } = world.mirror() ?? expect.unreachable();
+    const annotations = {
+      ...metadata.annotations,
+      "pi-controller.io/offer-mesh": "former-mesh",
+      "pi-controller.io/offer-version": String(2 ** 47),
+    };
+    world.home.put("services", `default/${metadata.name}`, {
+      ...service,
+      metadata: { ...metadata, annotations },
+    });
+    await world.settle();
+    expect((await world.status())?.state).toBe("working");
+  });
+
+  it("can create the offer anew once its cluster has been created again", async () => {
+    await set();
+    world.uids.set("edge", "edge-2");
+    expect(await world.status()).toBeUndefined();
+    await world.mesh.call(setServiceOffer, DB, { context: { ifMatch: ["none"] } });
+    expect(await world.status()).toMatchObject(DB);
   });
 
   it("stays in effect when its author is removed, and can be withdrawn on a node that joins later", async () => {
@@ -124,35 +125,7 @@ describe("a request to offer a Service", () => {
 });
 
 describe("a member that is in neither cluster", () => {
-  const records = () => world.mesh.node("x").documents.mesh.collection(offersCollection);
   const reportsOf = (node: string) => world.mesh.node(node).documents.own.collection(reportsCollection);
-
-  it("cannot expose another Service with a forged offer", async () => {
-    await world.offer({ service: "harmless" });
-    const genuine = records().get("home/default/harmless/edge") as Offer;
-    await records().put(KEY, { ...genuine, source: { ...genuine.source, name: "db" } });
-    await world.settle();
-    expect(world.mirror()).toBeUndefined();
-  });
-
-  it("cannot bring a withdrawn offer back", async () => {
-    await world.offer();
-    const genuine = records().get(KEY) as Offer;
-    await world.mesh.call(deleteServiceOffer, DB);
-    await world.settle();
-    world.mesh.crash("h1");
-    await records().put(KEY, genuine);
-    await world.mesh.start("h1");
-    await world.settle();
-    expect(world.mirror()).toBeUndefined();
-  });
-
-  it("cannot end an offer by deleting its record", async () => {
-    await world.offer();
-    await records().delete(KEY);
-    await world.settle();
-    expect((await world.status())?.state).toBe("working");
-  });
 
   it("cannot redirect the traffic or open the firewall with a forged report", async () => {
     await world.offer();

@@ -1,7 +1,8 @@
-import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { DAY_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { deleteServiceOffer, setServiceOffer } from "../contract/index.ts";
+import { deleteServiceOffer, type StoredOffer, serviceOffers, setServiceOffer } from "../contract/index.ts";
+import { ensureReportKey } from "./report-key.ts";
 import { DB, TwoClusters } from "./two-clusters.fixture.ts";
 
 async function start() {
@@ -17,20 +18,15 @@ async function start() {
   };
 }
 
-describeResourceContract("an offer of a Service", async () => {
-  const { conflicts, mesh, world } = await start();
-  return {
-    mesh,
-    conflicts,
-    save: (at, variant) =>
-      variant === undefined
-        ? mesh.call(deleteServiceOffer, DB, { at })
-        : mesh.call(setServiceOffer, { ...DB, toName: `db${variant}` }, { at }),
-    async read(at) {
-      const offer = await world.status(at);
-      return offer && (Number(offer.toName.at(-1)) as Variant);
-    },
-  };
+describeKind<StoredOffer>(serviceOffers, async () => {
+  const { mesh, world } = await start();
+  const sideOf = async (id: "edge" | "home") => ({
+    uid: `${id}-1`,
+    reportKey: (await ensureReportKey(world[id].connect())).publicKey,
+  });
+  const sides = { source: await sideOf("home"), target: await sideOf("edge") };
+  const named = (toName: string) => ({ ...DB, toNamespace: "default", toName, sides });
+  return { mesh, specs: [named("one"), named("two"), named("three")] };
 });
 
 it.each([0, 365])(
@@ -67,18 +63,4 @@ it("a lost offer is not restored if another offer has taken its name", async () 
   ).rejects.toMatchObject({
     code: "ALREADY_EXISTS",
   });
-});
-
-it("an offer's revision allows one save", async () => {
-  const { mesh } = await start();
-  const told: string[] = [];
-  const save = (toName: string, ifMatch: string[]) => {
-    const tell = ({ revision }: { revision?: string }) => revision && told.push(revision);
-    return mesh.call(setServiceOffer, { ...DB, toName }, { context: { ifMatch, tell } });
-  };
-  await save("one", ["none"]);
-  const first = [...told];
-  await save("two", first);
-  for (const stale of [["none"], first])
-    await expect(save("three", stale)).rejects.toThrow("The offer has changed since you read it");
 });

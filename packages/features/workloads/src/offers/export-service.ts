@@ -3,7 +3,7 @@ import type { EndpointSlice, KubeNode, KubeService } from "@pi-controller/kube/o
 import { MAX_OFFERED_PORTS } from "../contract/index.ts";
 import type { ServicePort, ServiceSpec, SliceContent } from "./kube-types.ts";
 import { cannotFilter, isFilteredOn, isReady } from "./node-addresses.ts";
-import { keyOf, type Offer } from "./offer-store.ts";
+import { type Offer } from "./offer-store.ts";
 import { nameOf, type ObjectWriter, ownerOf, Refusal, shortHash, slicesOf } from "./owned-objects.ts";
 import type { ExportReport } from "./reports.ts";
 
@@ -33,7 +33,7 @@ interface ExportFacts {
 /** A report that exposes nothing. */
 export function failedExport(offer: Offer, problem: string): ExportReport {
   return {
-    offer: keyOf(offer),
+    offer: offer.key,
     version: offer.version,
     problem,
     ports: [],
@@ -61,7 +61,7 @@ export async function exportService(
 
   const slices = slicesOf(offer.source, objects.slices);
   const hasSelector = source.spec.selector !== undefined;
-  const mirrorName = { namespace, name: `${name.slice(0, 40)}-offer-${shortHash(keyOf(offer))}` };
+  const mirrorName = { namespace, name: `${name.slice(0, 40)}-offer-${shortHash(offer.key)}` };
   const before = objects.services.find(({ metadata }) => nameOf(metadata) === nameOf(mirrorName));
   const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);
   const readyNodes = objects.nodes.filter(isReady);
@@ -101,7 +101,7 @@ export async function exportService(
   const nodes = servingNodes(readyNodes, ready, hasSelector);
   const held = mirror.spec.ports?.filter(({ targetPort }) => targetPort === NOWHERE) ?? [];
   return {
-    offer: keyOf(offer),
+    offer: offer.key,
     version: offer.version,
     problem: problemOf(`The Service ${what}`, { exposing, hasSelector, nodes }),
     ports: (mirror.spec.ports ?? []).flatMap(({ appProtocol, name, nodePort, port, protocol = "TCP" }) =>

@@ -2,7 +2,7 @@
 import { type Choice, chooseAddresses, type Reachability } from "./choose-addresses.ts";
 import type { ClusterObjects } from "./export-service.ts";
 import type { ServiceSpec, SliceContent } from "./kube-types.ts";
-import { keyOf, type Offer } from "./offer-store.ts";
+import { type Offer } from "./offer-store.ts";
 import { nameOf, type ObjectWriter, ownerOf, Refusal, slicesOf } from "./owned-objects.ts";
 import type { PortChecks } from "./port-checks.ts";
 import { type ExportReport, entryFor, type ImportReport, type Report } from "./reports.ts";
@@ -21,7 +21,7 @@ export function importReport(
   verdict: Verdict,
   addresses: readonly string[] = [],
 ): ImportReport {
-  return { offer: keyOf(offer), version: offer.version, ...verdict, addresses: [...addresses] };
+  return { offer: offer.key, version: offer.version, ...verdict, addresses: [...addresses] };
 }
 
 /** Gives an offer its name in this cluster. @throws KubeError, unless only a user can solve the problem */

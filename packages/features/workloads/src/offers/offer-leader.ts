@@ -9,8 +9,7 @@ import type { OffersComponents } from "./components.ts";
 import { type ClusterObjects, exportService, failedExport } from "./export-service.ts";
 import { importReport, importService } from "./import-service.ts";
 import { describeNode } from "./node-addresses.ts";
-import { eventDataOf } from "./offer-status.ts";
-import { keyOf, type Offer } from "./offer-store.ts";
+import { eventDataOf, type Offer } from "./offer-store.ts";
 import { listPathOf, ObjectWriter } from "./owned-objects.ts";
 import { PortChecks } from "./port-checks.ts";
 import type { ClusterKey, Kube } from "./ports.ts";
@@ -155,14 +154,16 @@ export class OfferLeader implements Service {
       nodes: this.#nodes.items,
     };
     const writer = new ObjectWriter(
-      { kube: this.#kube, services: this.#services, slices: this.#slices, store: store.snapshot() },
+      { kube: this.#kube, services: this.#services, slices: this.#slices, versions: store.versions() },
       this.#options.cluster.id,
     );
     const exports: ExportReport[] = [];
     const peers = clusters.nodesOf(this.#options.cluster).map(({ kubeName }) => kubeName);
     let freePorts = MAX_OFFERED_PORTS;
     // Oldest first, so that a new offer cannot take the ports of one that works.
-    for (const offer of outgoing.toSorted((one, other) => one.version - other.version)) {
+    for (const offer of outgoing.toSorted(
+      (one, other) => Date.parse(one.updatedAt) - Date.parse(other.updatedAt),
+    )) {
       const exported = await exportService(offer, objects, { freePorts, peers, writer });
       freePorts -= exported.ports.length;
       exports.push(exported);
@@ -202,12 +203,12 @@ export class OfferLeader implements Service {
   /** @param before the entry in the previous report, so that a new leader does not repeat the event of the last one */
   #announce(offer: Offer, before: ImportReport | undefined, now: ImportReport | undefined): void {
     const { events, nodes } = this.#components;
-    const key = keyOf(offer);
+    const { key } = offer;
     if (!this.#announced.has(key)) this.#announced.set(key, `${offer.version} ${before?.state}`);
     if (now?.state !== "working" && now?.state !== "failing") return;
     if (this.#announced.get(key) === `${offer.version} ${now.state}`) return;
     this.#announced.set(key, `${offer.version} ${now.state}`);
-    const data = eventDataOf(offer);
+    const data = eventDataOf(key);
     if (now.state === "working") events.emit("workloads.offer.working", { node: nodes.self, data });
     else
       events.emit("workloads.offer.failing", {

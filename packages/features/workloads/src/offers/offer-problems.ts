@@ -1,8 +1,7 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import { clusterOutageKey } from "@pi-controller/kube/failures";
-import type { ServiceOffer } from "../contract/index.ts";
-import { keyOfIdentity } from "./offer-store.ts";
+import { type ServiceOffer, serviceOffers } from "../contract/index.ts";
 
 /** The offers that fail, or that a cluster has stopped reporting on. */
 export function offerProblems(offers: readonly ServiceOffer[]): Problem[] {
@@ -13,7 +12,7 @@ function problemOf(offer: ServiceOffer): Problem {
   const { cluster, message, namespace, service, state, to } = offer;
   const claim = state === "failing" ? "cannot" : "may be unable to";
   return {
-    key: `offer ${keyOfIdentity(offer)}`,
+    key: `offer ${serviceOffers.nameOf(offer)}`,
     severity: "warning",
     title: `Cluster ${to} ${claim} call ${namespace}/${service} of cluster ${cluster}`,
     text: asSentence(message ?? ""),

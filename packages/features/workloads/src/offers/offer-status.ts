@@ -1,5 +1,5 @@
 import type { ServiceOffer } from "../contract/index.ts";
-import { identityOf, type Offer, type OfferSide } from "./offer-store.ts";
+import { type Offer, type OfferSide } from "./offer-store.ts";
 import { entryFor, type Reports } from "./reports.ts";
 
 /** How long after a change the clusters may take to report on it. It includes an election. */
@@ -37,7 +37,10 @@ export function describeOffer(offer: Offer, reports: Reports, nowMs: number): Se
 
   const { message, state } = status();
   return {
-    ...identityOf(offer),
+    cluster: source.cluster.id,
+    namespace: source.namespace,
+    service: source.name,
+    to: target.cluster.id,
     toNamespace: target.namespace,
     toName: target.name,
     network,
@@ -54,10 +57,4 @@ export function describeOffer(offer: Offer, reports: Reports, nowMs: number): Se
     updatedAt,
     updatedBy,
   };
-}
-
-/** The fields that all events about an offer have. */
-export function eventDataOf({ source, target }: Pick<Offer, "source" | "target">) {
-  const [from, to] = [source.cluster.id, target.cluster.id];
-  return { service: `${source.namespace}/${source.name}`, from, to, clusters: [from, to] };
 }

@@ -1,51 +1,32 @@
 import { hash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
-import { type BackupPart, type Difference, describeChanges } from "@pi-controller/feature/backup";
-import { lineageField } from "@pi-controller/feature/lineage";
-import { type StateMap, stateMap } from "@pi-controller/feature/state";
-import { VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
-import { MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
+import { type Behaviour, ResourceStore, type Stored } from "@pi-controller/feature/resources";
+import type { Unsubscribe } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import {
-  deleteServiceOffer,
-  type OfferIdentity,
-  type OfferRequest,
-  offerRequestSchema,
-  serviceNameSchema,
-  setServiceOffer,
-} from "../contract/index.ts";
-import { clusterSchema, dnsLabelSchema } from "../contract/names.ts";
+import { type ServiceOffer, type StoredOffer, serviceOffers } from "../contract/index.ts";
+import { formerOffers } from "../migrations/index.ts";
 import type { ClusterKey, OffersContext, OffersPorts } from "./ports.ts";
 
-const sideSchema = z.object({
-  cluster: z.object({ id: clusterSchema, uid: z.string().max(64) }),
-  /** The public key with which that cluster signs its reports, in base64url. */
-  reportKey: z.string().max(64),
-  namespace: dnsLabelSchema,
-  name: serviceNameSchema,
-});
-export type OfferSide = z.infer<typeof sideSchema>;
+export interface OfferSide {
+  readonly cluster: ClusterKey;
+  readonly reportKey: string;
+  readonly namespace: string;
+  readonly name: string;
+}
 
-const offerSchema = z.object({
-  source: sideSchema,
-  target: sideSchema,
-  network: z.cidrv4().nullable(),
-  isWithdrawn: z.boolean(),
-  updatedAt: timestampSchema,
-  updatedBy: z.string().max(256),
-  version: z.int().min(1),
-  signature: z.string().max(8_192),
-  ...lineageField,
-});
-export type Offer = z.infer<typeof offerSchema>;
+/** Versions are comparable only within one mesh, and a restore founds a new one. */
+export interface OfferVersion {
+  readonly mesh: string;
+  readonly version: number;
+}
 
-export const offersFormat = stateMap(offerSchema);
-export const offersCollection = defineCollection({
-  name: "service-offers",
-  backup: { part: "service-offers" },
-  schema: offerSchema,
-});
+export interface Offer extends OfferVersion, Pick<ServiceOffer, "network" | "updatedAt" | "updatedBy"> {
+  /** `SOURCE/NAMESPACE/NAME/TARGET`. */
+  readonly key: string;
+  readonly source: OfferSide;
+  readonly target: OfferSide;
+}
 
 /** In a server's own document, under `OWN`: the withdrawals for which it has cleaned its cluster up. */
 const cleanupsCollection = defineCollection({
@@ -55,109 +36,76 @@ const cleanupsCollection = defineCollection({
 });
 export const OWN = "own";
 
-export function keyOfIdentity({ cluster, namespace, service, to }: OfferIdentity): string {
-  return `${cluster}/${namespace}/${service}/${to}`;
-}
-
-export function keyOf(offer: Offer): string {
-  return keyOfIdentity(identityOf(offer));
-}
-
-export function identityOf({ source, target }: Offer): OfferIdentity {
-  return {
-    cluster: source.cluster.id,
-    namespace: source.namespace,
-    service: source.name,
-    to: target.cluster.id,
-  };
-}
-
-function requestOf(offer: Offer): OfferRequest {
-  return {
-    ...identityOf(offer),
-    toNamespace: offer.target.namespace,
-    toName: offer.target.name,
-    ...(offer.network !== null && { network: offer.network }),
-  };
-}
-
 type OfferStoreComponents = OffersContext & Pick<OffersPorts, "clusters">;
 
-/** The offers that this node has verified. A withdrawal stays on record, so that no member can bring the offer back. */
-export class OfferStore implements Service {
-  readonly name = "signed offers of Services";
-  readonly records: VersionedCollection<Offer>;
+/** The offers, and whether the clusters have removed the objects of those that have ended. */
+export class OfferStore {
+  readonly resources: ResourceStore<StoredOffer, ServiceOffer>;
   readonly #components: OfferStoreComponents;
-  readonly #file: StateMap<Offer>;
-  readonly #changed: Emitter<void>;
 
-  constructor(components: OfferStoreComponents, file: StateMap<Offer>) {
-    const { calls, logger } = components;
+  constructor(components: OfferStoreComponents, behaviour: Behaviour<StoredOffer, ServiceOffer>) {
+    const uidOf = (id: string) => components.clusters.find(id)?.uid;
     this.#components = components;
-    this.#file = file;
-    this.#changed = new Emitter((error) => logger.error({ error }, "A listener for offers failed"));
-    this.records = new VersionedCollection<Offer>(components, {
-      kind: "service-offer",
-      collection: offersCollection,
-      copy: {
-        all: () => this.#all(),
-        get: (key) => this.get(key),
-        put: async (key, offer) => {
-          await this.#file.set(key, offer);
-          this.#changed.emit();
-        },
-      },
-      digestOf: ({ lineage: _lineage, ...offer }) =>
-        hash("sha256", canonicalJson({ ...offer, kind: "service offer", signature: null })),
-      keyOf,
-      rightsOf: ({ isWithdrawn, source, target }) =>
-        [source, target].map(({ cluster }) => ({
-          verb: isWithdrawn ? "delete" : "update",
+    this.resources = new ResourceStore<StoredOffer, ServiceOffer>(components, serviceOffers, {
+      ...behaviour,
+      rightsOf: (key, offer) =>
+        clustersOf(key).map((name) => ({
+          verb: offer ? "update" : "delete",
           resource: "service-offers",
-          name: cluster.id,
+          name,
         })),
-      describe: ({ isWithdrawn, source, target }) =>
-        `${isWithdrawn ? "Withdrawn offer" : "Offer"} of the Service ${source.namespace}/${source.name} of cluster ${source.cluster.id} in cluster ${target.cluster.id}`,
-      isDeletion: (offer) => !this.#isActive(offer),
-      removerOf: (offer) => (call) => calls.call(deleteServiceOffer, identityOf(offer), call),
-      conflicts: {
-        contentOf: requestOf,
-        pageOf: ({ source }) => `clusters/${source.cluster.id}`,
-        restorerOf: (lost) =>
-          this.#isActive(lost) ? (call) => calls.call(setServiceOffer, requestOf(lost), call) : undefined,
-      },
+      isCautious: (offer) => offer === undefined,
+      isGone: ({ spec: { cluster, sides, to } }) =>
+        sides === undefined || uidOf(cluster) !== sides.source.uid || uidOf(to) !== sides.target.uid,
+      displayNameOf: (key) => key.replace(/^(.*?)\/(.*)\/(.*)$/, "of $2 of cluster $1 in cluster $3"),
+      recordKind: "service-offer",
+      backup: { description: "Services that clusters offer each other" },
+      formerly: formerOffers,
     });
   }
 
-  /** The file must be loaded by now. */
-  start(): Promise<void> {
-    return this.records.start();
-  }
-
-  stop(): Promise<void> {
-    return this.records.stop();
-  }
-
-  /** Calls back when this node has accepted an offer or a withdrawal. */
   observe(listener: () => void): Unsubscribe {
-    return this.#changed.on(listener);
+    return this.resources.observe(listener);
   }
 
-  /** @returns the newest record, which may be a withdrawal */
-  get(key: string): Offer | undefined {
-    return this.#file.get(key);
-  }
-
-  /** All records by key, unaffected by those that arrive later. */
-  snapshot(): ReadonlyMap<string, Offer> {
-    return new Map(this.#file.all());
+  /** The version of each offer and withdrawal by key, unaffected by those that arrive later. */
+  versions(): ReadonlyMap<string, OfferVersion> {
+    const { log } = this.resources;
+    const mesh = this.#components.trust.view.meshId;
+    return new Map(
+      log.ids().map((id) => [id, { mesh, version: log.headsOf({ id, part: "" })[0]?.version ?? 0 }]),
+    );
   }
 
   /** The offers between existing clusters, in the order of their keys. @param cluster only those from or to this one */
   active(cluster?: string): Offer[] {
-    return this.#all().filter(
-      (offer) => this.#isActive(offer) && (cluster === undefined || names(offer, cluster)),
-    );
+    return this.resources
+      .all()
+      .filter(({ name }) => cluster === undefined || clustersOf(name).includes(cluster))
+      .map((stored) => this.offerOf(stored));
+  }
+
+  offerOf({ changedAt, changedBy, name, spec, version }: Stored<StoredOffer>): Offer {
+    const {
+      cluster,
+      namespace,
+      network = null,
+      service,
+      to,
+      toName = service,
+      toNamespace = namespace,
+    } = spec;
+    const sideOf = (id: string, { reportKey = "", uid = "" } = {}) => ({ cluster: { id, uid }, reportKey });
+    return {
+      key: name,
+      source: { ...sideOf(cluster, spec.sides?.source), namespace, name: service },
+      target: { ...sideOf(to, spec.sides?.target), namespace: toNamespace, name: toName },
+      network,
+      mesh: this.#components.trust.view.meshId,
+      version,
+      updatedAt: changedAt,
+      updatedBy: changedBy,
+    };
   }
 
   /** @throws MeshError NOT_FOUND */
@@ -194,52 +142,26 @@ export class OfferStore implements Service {
 
   /** @returns undefined if no offer of the cluster has ended */
   #digestOfEnded({ id, uid }: ClusterKey): string | undefined {
-    const ended = this.#all().filter((offer) => names(offer, id) && !this.#isActive(offer));
-    if (ended.length === 0) return undefined;
-    return hash("sha256", canonicalJson([uid, ended.map((offer) => [keyOf(offer), offer.version])]));
+    const ended = [...this.versions()]
+      .filter(([key]) => clustersOf(key).includes(id) && this.resources.find(key) === undefined)
+      .map(([key, { version }]) => [key, version] as const)
+      .sort(([one], [other]) => (one < other ? -1 : 1));
+    return ended.length === 0 ? undefined : hash("sha256", canonicalJson([uid, ended]));
   }
 
   get #cleanups() {
     return this.#components.documents.own.collection(cleanupsCollection);
   }
-
-  #all(): Offer[] {
-    return this.#file
-      .all()
-      .toSorted(([one], [other]) => (one < other ? -1 : 1))
-      .map(([, offer]) => offer);
-  }
-
-  #isActive({ isWithdrawn, source, target }: Offer): boolean {
-    const { find } = this.#components.clusters;
-    return !isWithdrawn && [source, target].every(({ cluster }) => find(cluster.id)?.uid === cluster.uid);
-  }
 }
 
-function names({ source, target }: Offer, cluster: string): boolean {
-  return source.cluster.id === cluster || target.cluster.id === cluster;
+/** The ids of the source and the target. */
+function clustersOf(key: string): [string, string] {
+  const [source = "", , , target = ""] = key.split("/");
+  return [source, target];
 }
 
-/** Saves the requests, because the clusters and their keys may be new after a restore. A user has to sign them again. */
-export function offersBackupPart(store: OfferStore): BackupPart<OfferRequest[]> {
-  const requests = (): OfferRequest[] => store.active().map(requestOf);
-  return {
-    name: "service-offers",
-    description: "Services that clusters offer each other",
-    schema: z.array(z.object(offerRequestSchema.shape)),
-    save: () => (store.active().length === 0 ? undefined : requests()),
-    compare(saved, { calls, context }) {
-      const current = new Map(requests().map((request) => [keyOfIdentity(request), request]));
-      const differences = saved.flatMap((request): Difference[] => {
-        const name = keyOfIdentity(request);
-        const now = current.get(name);
-        const change =
-          now === undefined ? "Offer it again" : describeChanges(now, { network: null, ...request });
-        return change === undefined
-          ? []
-          : [{ name, change, apply: () => calls.call(setServiceOffer, request, context) }];
-      });
-      return { names: saved.map(keyOfIdentity), differences };
-    },
-  };
+/** The fields that all events about an offer have. */
+export function eventDataOf(key: string) {
+  const [from, to] = clustersOf(key);
+  return { service: key.split("/").slice(1, 3).join("/"), from, to, clusters: [from, to] };
 }

@@ -4,13 +4,14 @@ import { hash } from "node:crypto";
 import { KubeError, unlessNotFound } from "@pi-controller/kube";
 import type { EndpointSlice, KubeObject, KubeService } from "@pi-controller/kube/objects";
 import type { ServiceSpec, SliceContent } from "./kube-types.ts";
-import { keyOf, type Offer, type OfferStore } from "./offer-store.ts";
+import { type Offer, type OfferStore, type OfferVersion } from "./offer-store.ts";
 import type { Kube } from "./ports.ts";
 
 /** Its value is derived from the object's own name, so a copy that a user saves under another name is not ours. */
 const OWNED_LABEL = "pi-controller.io/service-offer";
 const OFFER_ANNOTATION = "pi-controller.io/offer";
 const VERSION_ANNOTATION = "pi-controller.io/offer-version";
+const MESH_ANNOTATION = "pi-controller.io/offer-mesh";
 const SERVICE_NAME_LABEL = "kubernetes.io/service-name";
 /** Forbidden, for example by a quota; no such namespace; invalid. A retry does not help soon. */
 const REFUSALS: ReadonlySet<number> = new Set([400, 403, 404, 422]);
@@ -39,21 +40,32 @@ export function shortHash(text: string): string {
   return hash("sha256", text).slice(0, 10);
 }
 
+interface Owner {
+  readonly key: string;
+  /** Undefined if release 0.4.0 or an earlier one wrote the object. */
+  readonly mesh: string | undefined;
+  readonly version: number;
+}
+
+/** Whether an object was written for a later version than this one. */
+function isAhead(owner: Owner, { mesh, version }: OfferVersion): boolean {
+  return (owner.mesh ?? mesh) === mesh && owner.version > version;
+}
+
 /** @returns the offer for which we wrote an object; undefined if it is not ours */
-export function ownerOf({
-  metadata,
-}: KubeObject): { readonly key: string; readonly version: number } | undefined {
+export function ownerOf({ metadata }: KubeObject): Owner | undefined {
   const { annotations = {}, labels = {} } = metadata;
   const key = annotations[OFFER_ANNOTATION];
   if (key === undefined || labels[OWNED_LABEL] !== shortHash(nameOf(metadata))) return undefined;
-  return { key, version: Number(annotations[VERSION_ANNOTATION]) || 0 };
+  return { key, mesh: annotations[MESH_ANNOTATION], version: Number(annotations[VERSION_ANNOTATION]) || 0 };
 }
 
 /** Whether an object is ours, and this node knows its offer well enough to delete it. A missing record deletes nothing. */
-export function mayDelete(object: KubeObject, store: Pick<OfferStore, "get">): boolean {
+function mayDelete(object: KubeObject, versions: ReadonlyMap<string, OfferVersion>): boolean {
   const owner = ownerOf(object);
   if (owner === undefined || object.metadata.deletionTimestamp !== undefined) return false;
-  return owner.version <= (store.get(owner.key)?.version ?? -1);
+  const known = versions.get(owner.key);
+  return known !== undefined && !isAhead(owner, known);
 }
 
 /** The IPv4 slices of a Service, in the order of their names. */
@@ -78,7 +90,7 @@ export function deleteObject(
 /** Deletes the objects of all offers that have ended. It needs no leader. @throws KubeError */
 export async function deleteEndedOffers(
   kube: Kube,
-  store: Pick<OfferStore, "active" | "get">,
+  store: Pick<OfferStore, "active" | "versions">,
 ): Promise<void> {
   for (const kind of ["services", "endpointslices"] as const) {
     // A simulated cluster has neither kind.
@@ -86,8 +98,8 @@ export async function deleteEndedOffers(
       .get<{ items: readonly KubeObject[] }>(`${listPathOf(kind)}?labelSelector=${OWNED_LABEL}`)
       .catch(unlessNotFound);
     for (const object of list?.items ?? []) {
-      const isActive = store.active().some((offer) => keyOf(offer) === ownerOf(object)?.key);
-      if (!isActive && mayDelete(object, store)) await deleteObject(kube, kind, object);
+      const isActive = store.active().some((offer) => offer.key === ownerOf(object)?.key);
+      if (!isActive && mayDelete(object, store.versions())) await deleteObject(kube, kind, object);
     }
   }
 }
@@ -108,7 +120,7 @@ export interface ObjectWriterComponents {
   readonly kube: Pick<Kube, "create" | "delete" | "replace">;
   readonly services: Cache<KubeService>;
   readonly slices: Cache<EndpointSlice>;
-  readonly store: Pick<OfferStore, "get">;
+  readonly versions: ReadonlyMap<string, OfferVersion>;
 }
 
 /**
@@ -175,16 +187,15 @@ export class ObjectWriter {
 
   /** Leaves an object as it is, if it belongs to this offer. */
   keep(offer: Offer, object: KubeObject | undefined): void {
-    if (object !== undefined && ownerOf(object)?.key === keyOf(offer))
-      this.#keptUids.add(object.metadata.uid);
+    if (object !== undefined && ownerOf(object)?.key === offer.key) this.#keptUids.add(object.metadata.uid);
   }
 
   /** @throws KubeError */
   async prune(): Promise<void> {
-    const { kube, services, slices, store } = this.#components;
+    const { kube, services, slices, versions } = this.#components;
     const pruneAll = async <T extends KubeObject>(kind: Kind, cache: Cache<T>) => {
       for (const object of cache.items) {
-        if (this.#keptUids.has(object.metadata.uid) || !mayDelete(object, store)) continue;
+        if (this.#keptUids.has(object.metadata.uid) || !mayDelete(object, versions)) continue;
         await deleteObject(kube, kind, object);
         cache.forget(object);
       }
@@ -197,7 +208,7 @@ export class ObjectWriter {
     const found = cache.items.find(({ metadata }) => nameOf(metadata) === nameOf(name));
     if (found === undefined) return undefined;
     const owner = ownerOf(found);
-    if (owner?.key === keyOf(offer) && owner.version <= offer.version) return found;
+    if (owner?.key === offer.key && !isAhead(owner, offer)) return found;
     throw new Refusal(
       `Cluster ${this.#cluster} already has the ${kind} ${nameOf(name)}${owner === undefined ? "" : ", from another offer"}. Delete it, or choose another name`,
     );
@@ -220,7 +231,8 @@ export class ObjectWriter {
       },
       annotations: {
         ...found?.metadata.annotations,
-        [OFFER_ANNOTATION]: keyOf(offer),
+        [OFFER_ANNOTATION]: offer.key,
+        [MESH_ANNOTATION]: offer.mesh,
         [VERSION_ANNOTATION]: String(offer.version),
       },
     };

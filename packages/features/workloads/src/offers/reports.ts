@@ -6,7 +6,7 @@ import { fromBase64Url, inDomain, signWith, toBase64Url, verifyEncodedSignature 
 import * as z from "zod";
 import { MAX_OFFERED_PORTS, offerStateSchema } from "../contract/index.ts";
 import type { OffersComponents } from "./components.ts";
-import { keyOf, type Offer, type OfferSide, OWN } from "./offer-store.ts";
+import { type Offer, type OfferSide, OWN } from "./offer-store.ts";
 import type { ReportKey } from "./report-key.ts";
 
 const DOMAIN = "service offers report";
@@ -95,7 +95,7 @@ export function entryFor<Entry extends ExportReport | ImportReport>(
   entries: readonly Entry[] | undefined,
   offer: Offer,
 ): Entry | undefined {
-  return entries?.find((entry) => entry.offer === keyOf(offer) && entry.version === offer.version);
+  return entries?.find((entry) => entry.offer === offer.key && entry.version === offer.version);
 }
 
 type ReportsComponents = Pick<OffersComponents, "documents" | "membership" | "nodes" | "now">;

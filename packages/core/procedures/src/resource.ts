@@ -1,5 +1,11 @@
 // Declares a kind of resource. Safe to import in a browser. The store is in packages/core/feature/src/resources.
-import { type NodeId, type Resource, timestampSchema } from "@pi-controller/schema";
+import {
+  type ErrorCode,
+  type NodeId,
+  passwordSchema,
+  type Resource,
+  timestampSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 import {
   type ChangeKind,
@@ -29,6 +35,19 @@ const resourceHistorySchema = z.object({ items: z.array(resourceRevisionSchema) 
 const undoShape = {
   to: z.string().min(1).max(32).optional().describe("The number or id of the revision to go back to"),
 };
+
+const passwordShape = { password: passwordSchema };
+
+/** What decides the names and inputs of a kind's standard procedures. */
+interface Variations {
+  readonly names: Partial<Record<ResourceVerb, string>>;
+  readonly needsPassword: boolean;
+}
+
+/** The part of a declaration for a setting that the mesh has only once. One right allows all changes. */
+export function setting(read: Right, change: Right) {
+  return { key: [], limit: 1, rights: { list: read, get: read, save: change, delete: change } } as const;
+}
 
 /** What the standard verbs need. `name` in a right stands for the resource's name. */
 export type ResourceRights = Readonly<Record<"list" | "get" | "save" | "delete", Right>>;
@@ -85,14 +104,30 @@ export interface StandardProcedures<
   Spec extends z.ZodObject,
   Shown extends z.ZodType,
   Key extends z.ZodRawShape,
+  Varied extends Variations,
 > {
-  readonly list: Standard<`${Kind}.list`, Strict<{}>, z.ZodObject<{ items: z.ZodArray<Shown> }>>;
-  readonly get: Standard<`${Kind}.get`, Strict<Key>, Shown>;
-  readonly set: Standard<`${Kind}.set`, Spec, Shown>;
-  readonly delete: Standard<`${Kind}.delete`, Strict<Key>, z.ZodNull>;
-  readonly history: Standard<`${Kind}.history`, Strict<Key>, typeof resourceHistorySchema>;
-  readonly undo: Standard<`${Kind}.undo`, Strict<Key & typeof undoShape>, typeof resourceRevisionSchema>;
+  readonly list: Standard<
+    NameOf<Kind, "list", Varied>,
+    Strict<{}>,
+    z.ZodObject<{ items: z.ZodArray<Shown> }>
+  >;
+  readonly get: Standard<NameOf<Kind, "get", Varied>, Strict<Key>, Shown>;
+  readonly set: Standard<NameOf<Kind, "set", Varied>, Confirmed<Spec, Varied>, Shown>;
+  readonly delete: Standard<NameOf<Kind, "delete", Varied>, Strict<Key>, z.ZodNull>;
+  readonly history: Standard<NameOf<Kind, "history", Varied>, Strict<Key>, typeof resourceHistorySchema>;
+  readonly undo: Standard<
+    NameOf<Kind, "undo", Varied>,
+    Confirmed<Strict<Key & typeof undoShape>, Varied>,
+    typeof resourceRevisionSchema
+  >;
 }
+
+type NameOf<Kind extends string, Verb extends ResourceVerb, Varied extends Variations> =
+  Varied["names"] extends Readonly<Record<Verb, infer Name extends string>> ? Name : `${Kind}.${Verb}`;
+
+type Confirmed<Input extends z.ZodObject, Varied extends Variations> = Varied["needsPassword"] extends true
+  ? Strict<Input["shape"] & typeof passwordShape>
+  : Input;
 
 type Strict<Shape extends z.ZodRawShape> = z.ZodObject<Shape, z.core.$strict>;
 
@@ -105,6 +140,7 @@ export interface ResourceKind<Spec extends object = object, Shown = unknown> {
   readonly shown: z.ZodType<Shown>;
   readonly key: readonly string[];
   readonly limit: number;
+  readonly needsPassword?: boolean;
   readonly page: string;
   readonly rights: ResourceRights;
   readonly procedures: Partial<Record<ResourceVerb, ProcedureDefinition>>;
@@ -119,9 +155,10 @@ export type DefinedResource<
   Shown extends z.ZodType,
   Key extends keyof Spec["shape"] & string,
   Verb extends ResourceVerb,
+  Varied extends Variations = { names: {}; needsPassword: false },
 > = Omit<ResourceKind<z.output<Spec>, z.output<Shown>>, "procedures" | "spec"> & {
   readonly spec: Spec;
-  readonly procedures: Pick<StandardProcedures<Kind, Spec, Shown, Pick<Spec["shape"], Key>>, Verb>;
+  readonly procedures: Pick<StandardProcedures<Kind, Spec, Shown, Pick<Spec["shape"], Key>, Varied>, Verb>;
 };
 
 /**
@@ -135,9 +172,16 @@ export function defineResource<
   Shown extends z.ZodType = z.ZodObject<Spec["shape"]>,
   const Key extends keyof Spec["shape"] & string = keyof Spec["shape"] & "name",
   const Verb extends ResourceVerb = ResourceVerb,
+  const Names extends Variations["names"] = {},
+  const NeedsPassword extends boolean = false,
 >(
-  declaration: ResourceDeclaration<Kind, Spec, Shown, Key, Verb>,
-): DefinedResource<Kind, Spec, Shown, Key, Verb> {
+  declaration: ResourceDeclaration<Kind, Spec, Shown, Key, Verb> & {
+    /** The names of procedures that are not `KIND.VERB`, because they were released. */
+    readonly names?: Names;
+    /** Whether saving, undoing and restoring take the user's password. Deleting does not. */
+    readonly needsPassword?: NeedsPassword;
+  },
+): DefinedResource<Kind, Spec, Shown, Key, Verb, { names: Names; needsPassword: NeedsPassword }> {
   const { details, kind, page = kind, spec, verbs = VERBS } = declaration;
   const key: readonly string[] = declaration.key ?? ["name"];
   const shown = declaration.shown ?? z.object(spec.shape);
@@ -146,7 +190,7 @@ export function defineResource<
   const procedures = verbs.map((verb) => {
     const { http, ...definition } = standard[verb]();
     const changed = { ...definition, ...details?.[verb], http: { ...http, ...details?.[verb]?.http } };
-    return [verb, procedure({ ...changed, name: `${kind}.${verb}` })];
+    return [verb, procedure({ ...changed, name: declaration.names?.[verb] ?? `${kind}.${verb}` })];
   });
   const nameOf = (fields: object): string =>
     key.length === 0 ? kind : key.map((field) => String(Reflect.get(fields, field))).join("/");
@@ -159,7 +203,7 @@ export function defineResource<
     nameOf,
     procedures: Object.fromEntries(procedures),
   };
-  return defined as DefinedResource<Kind, Spec, Shown, Key, Verb>;
+  return defined as never;
 }
 
 function defaultRights(resource: Resource, [field, ...more]: readonly string[]): ResourceRights {
@@ -193,12 +237,13 @@ function standardDefinitions({
   changes = "configuration",
   key,
   kind,
+  needsPassword = false,
   noun,
   path = `/api/v2/${kind}`,
   rights,
   shown,
   spec,
-}: Pick<ResourceKind, "key" | "kind" | "noun" | "rights" | "shown"> & {
+}: Pick<ResourceKind, "key" | "kind" | "needsPassword" | "noun" | "rights" | "shown"> & {
   readonly changes?: ChangeKind;
   readonly path?: string;
   readonly spec: z.ZodObject;
@@ -208,6 +253,10 @@ function standardDefinitions({
   const own = [path, ...key.map((field) => `{${field}}`)].join("/");
   const one = `${key.length === 0 ? "the" : /^[aeiou]/.test(noun) ? "an" : "a"} ${noun}`;
   const change = { changes, isRevised: true, right: rights.save } as const;
+  const confirmed = (fields: z.ZodObject) =>
+    needsPassword ? { input: fields.extend(passwordShape), isUntimed: true as const } : { input: fields };
+  // A setting can be read and deleted while it is not set.
+  const unlessSetting = (...codes: ErrorCode[]) => (key.length === 0 ? [] : codes);
   return {
     list: () => ({
       summary: `List the ${noun}s`,
@@ -222,15 +271,15 @@ function standardDefinitions({
       output: shown,
       right: rights.get,
       isRevised: true,
-      errors: ["NOT_FOUND"],
+      errors: unlessSetting("NOT_FOUND"),
       http: { method: "GET", path: own },
     }),
     set: () => ({
       ...change,
       summary: key.length === 0 ? `Set ${one}` : `Create or replace ${one}`,
-      input: spec,
+      ...confirmed(spec),
       output: shown,
-      errors: ["RESOURCE_EXHAUSTED"],
+      errors: unlessSetting("RESOURCE_EXHAUSTED"),
       http: { method: "PUT", path: own },
     }),
     delete: () => ({
@@ -239,7 +288,7 @@ function standardDefinitions({
       input,
       output: z.null(),
       right: rights.delete,
-      errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
+      errors: unlessSetting("NOT_FOUND", "FAILED_PRECONDITION"),
       http: { method: "DELETE", path: own },
     }),
     history: () => ({
@@ -254,7 +303,7 @@ function standardDefinitions({
       ...change,
       summary: `Undo the last change of ${one}, or go back to an earlier revision`,
       description: "The earlier state is stored as a new revision, so a second undo reverts the first.",
-      input: z.strictObject({ ...keyShape, ...undoShape }),
+      ...confirmed(z.strictObject({ ...keyShape, ...undoShape })),
       output: resourceRevisionSchema,
       returns: "The new revision",
       errors: ["NOT_FOUND", "FAILED_PRECONDITION", "RESOURCE_EXHAUSTED"],

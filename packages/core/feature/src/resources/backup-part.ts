@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Implementation, implement, procedure, withDryRun } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
+import { type NodeId, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { BackupPart, Difference, PartRestoreRequest } from "../backup.ts";
 import type { BackupOptions, Saved } from "./behaviour.ts";
+import { confirmed, passwordFrom } from "./password.ts";
 import { capitalized, type ResourceStore } from "./store.ts";
 
 type Store<Spec extends object> = ResourceStore<Spec, unknown>;
@@ -13,7 +14,10 @@ function restoreRequest<Spec extends object>({ kind }: Store<Spec>) {
   return procedure({
     name: `${kind.kind}.restore-saved`,
     summary: `Restore a ${kind.noun} from a backup`,
-    input: z.object((kind.stored ?? kind.spec).shape),
+    input: z.object({
+      ...(kind.stored ?? kind.spec).shape,
+      ...(kind.needsPassword && { password: passwordSchema }),
+    }),
     output: z.null(),
     right: kind.rights.save,
   });
@@ -22,19 +26,27 @@ function restoreRequest<Spec extends object>({ kind }: Store<Spec>) {
 /** Saves the specs without their history, and restores each as an edit of the user. */
 export function backupOf<Spec extends object>(
   store: Store<Spec>,
-  { isSaved = () => true, isSkipped, ...changes }: BackupOptions<Spec>,
+  { afterRestore, isSaved = () => true, isSkipped, ...changes }: BackupOptions<Spec>,
 ): { readonly part: BackupPart<Saved<Spec>>; readonly procedure: Implementation } {
-  const { key, kind, mapNodes, noun } = store.kind;
+  const { key, kind, mapNodes, nameOf, needsPassword, noun } = store.kind;
+  const { describe } = store.behaviour;
   const request = restoreRequest(store);
   const part: BackupPart<Saved<Spec>> = {
     name: kind,
     description: key.length === 0 ? `The ${noun}` : `${capitalized(noun)}s`,
-    schema: z.lazy(() => savedSchema(store, request.input)),
+    ...(needsPassword && { needsPassword }),
+    schema: z.lazy(() => savedSchema(store)),
+    summarize({ resources }, name) {
+      const spec = resources.find((each) => nameOf(each) === name);
+      return spec && describe?.(spec);
+    },
     save() {
       const resources = store
         .all()
         .filter(isSaved)
         .map(({ spec }) => spec);
+      const fallback = resources.length === 0 ? store.behaviour.fallback?.() : undefined;
+      if (fallback !== undefined) resources.push(fallback);
       const nodeNames = new Map<NodeId, string>();
       const note = (node: NodeId): NodeId => {
         nodeNames.set(node, store.context.nodes.nameOf(node));
@@ -48,9 +60,13 @@ export function backupOf<Spec extends object>(
       const compared = resources.map((saved) => {
         const name = store.kind.nameOf(saved);
         const spec = mapNodes?.(saved, (node) => restore.successorOf(node, nodeNames[node]) ?? node) ?? saved;
-        return { name: Object.hasOwn(nodeNames, name) ? (nodeNames[name] as string) : name, spec };
+        return { name: Object.hasOwn(nodeNames, name) ? (nodeNames[name] as string) : name, saved, spec };
       });
-      const differences = compared.flatMap(({ name, spec }) => differenceOf(name, spec, restore) ?? []);
+      const differences = compared.flatMap(({ name, saved, spec }): Difference | [] => {
+        const difference = differenceOf(name, spec, restore);
+        if (difference === undefined || "problem" in difference) return difference ?? [];
+        return { ...difference, apply: () => difference.apply().then(() => afterRestore?.(saved, restore)) };
+      });
       return { names: compared.map(({ name }) => name), differences };
     },
     ...changes,
@@ -58,28 +74,35 @@ export function backupOf<Spec extends object>(
 
   function differenceOf(name: string, saved: Spec, restore: PartRestoreRequest): Difference | undefined {
     const spec = store.behaviour.restorable?.(saved, restore) ?? saved;
-    const current = store.find(store.kind.nameOf(typeof spec === "string" ? saved : spec))?.spec;
+    const current =
+      store.find(store.kind.nameOf(typeof spec === "string" ? saved : spec))?.spec ??
+      store.behaviour.fallback?.();
     if ([saved, spec].some((each) => isDeepStrictEqual(each, current))) return undefined;
-    const change = current === undefined ? "Add it again" : "Undo its changes";
+    const change = describe?.(saved) ?? (current === undefined ? "Add it again" : "Undo its changes");
     if (typeof spec === "string") return { name, change, problem: spec };
     return {
       name,
       change,
       caveat: isDeepStrictEqual(saved, spec) ? undefined : ", without what no longer exists",
-      apply: () => restore.calls.call(request, { ...(spec as object) }, restore.context),
+      validate: () => void passwordFrom(store, restore),
+      apply: async () =>
+        restore.calls.call(
+          request,
+          { ...(spec as object), ...passwordFrom(store, restore) },
+          restore.context,
+        ),
     };
   }
 
-  const save = implement(request, (spec, call) => store.save(spec as Spec, { ...call, isCarriedOver: true }));
+  const save = implement(request, async (input, call) =>
+    store.save((await confirmed(store, input, call)) as Spec, { ...call, isCarriedOver: true }),
+  );
   return { part, procedure: withDryRun(save) };
 }
 
-function savedSchema<Spec extends object>(
-  { behaviour }: Store<Spec>,
-  spec: z.ZodType,
-): z.ZodType<Saved<Spec>> {
+function savedSchema<Spec extends object>({ behaviour, kind }: Store<Spec>): z.ZodType<Saved<Spec>> {
   const current = z.object({
-    resources: z.array(spec),
+    resources: z.array(z.object((kind.stored ?? kind.spec).shape)),
     nodeNames: z.record(z.string(), z.string()).default({}),
   });
   const translated = (saved: unknown): unknown =>

@@ -9,6 +9,7 @@ export type ResourceContext = Pick<
   FeatureContext,
   | "calls"
   | "clock"
+  | "confirm"
   | "documents"
   | "logger"
   | "nodes"
@@ -72,6 +73,8 @@ export interface Saved<Spec> {
 export interface BackupOptions<Spec> extends Partial<BackupPart<Saved<Spec>>> {
   /** By default, a backup has every resource. */
   isSaved?(this: void, resource: Stored<Spec>): boolean;
+  /** Runs after one of them has been restored. @param saved as the backup has it */
+  afterRestore?(this: void, saved: Spec, request: PartRestoreRequest): unknown;
   /** Whether this restore brings back none of them. */
   isSkipped?(this: void, request: PartRestoreRequest): boolean;
 }
@@ -109,6 +112,12 @@ export interface Behaviour<Spec, Shown = Spec> {
   isGone?(stored: Stored<Spec>): boolean;
   /** By default, the spec. @returns undefined to leave it out of this user's list */
   show?(resource: Stored<Spec>, requester: Requester): Shown | undefined | Promise<Shown | undefined>;
+  /** Instead of `show`, for a kind without a key: what users read, whether or not it is set. */
+  showSetting?(): Shown | Promise<Shown>;
+  /** For a kind without a key: what holds while it is not set, if backups have to save that too. */
+  fallback?(): Spec | undefined;
+  /** A phrase for lists of conflicts, signatures and saved objects, such as "Time zone UTC". By default, the noun and name. */
+  describe?(this: void, spec: Spec): string;
   /**
    * Adapts an earlier spec to the present mesh, for an undo, a conflict or a backup.
    *

@@ -1,4 +1,6 @@
 // Reads the records of 0.4.0 and earlier as edits. See "Migrated records" in the README.
+import { hash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
 import { parseJson } from "@pi-controller/schema";
 import { lineageSchema, plausibleLineage } from "@pi-controller/trust/lineage";
 import * as z from "zod";
@@ -50,23 +52,57 @@ export function withLostEdits(source: FormerSource): FormerSource[] {
 
 /**
  * The source, and the deletions in the notes of its `TrackedCollection`. They have no signature, so users are asked about them.
+ * Other notes repeat a record. They are read as the oldest deletions, which have no effect, so that the next edit removes them.
  *
  * @param nameOf gives the resource's name for a key of the collection
  */
 export function withUnsignedDeletions(source: FormerSource, nameOf: (key: string) => string): FormerSource[] {
   const deletions = formerSource(
     `edits-${source.collection}`,
-    () => z.object({ id: z.string().max(64), key: z.string(), version: z.int(), record: z.null() }),
-    ({ id, key, version }) => ({
+    () =>
+      z.object({ id: z.string().max(64), key: z.string(), version: z.int().nullable(), record: z.unknown() }),
+    ({ id, key, record, version }) => ({
       key: id,
       name: nameOf(key),
-      version,
+      version: record === null ? (version ?? 0) : 0,
       content: null,
       digest: `unsigned ${id}`,
       signature: null,
     }),
   );
   return [source, deletions];
+}
+
+/**
+ * A setting that a `TrackedCollection` had under the key `mesh`.
+ *
+ * @param options.signedAs the `kind` in its digest, which covered all other fields besides the signature
+ * @param options.read makes the edit's content of those fields, if it differs
+ */
+export function formerSetting<Old extends object>(
+  kind: string,
+  {
+    read = (content) => ({ content: content as FormerEdit["content"] }),
+    schema,
+    signedAs,
+  }: {
+    readonly signedAs: string;
+    readonly schema: () => z.ZodType<Old>;
+    readonly read?: (fields: Old) => Pick<FormerEdit, "changedAt" | "content">;
+  },
+): FormerSource[] {
+  const source = formerSource(
+    kind,
+    () => z.intersection(schema(), z.object({ signature: z.string() })),
+    ({ signature, ...fields }) => ({
+      ...read(fields as Old),
+      key: "mesh",
+      name: kind,
+      signature,
+      digest: hash("sha256", canonicalJson({ ...fields, kind: signedAs })),
+    }),
+  );
+  return withUnsignedDeletions(source, () => kind);
 }
 
 /** Stores the records of a node's old copy as accepted. They have the format of the kind's first source. */

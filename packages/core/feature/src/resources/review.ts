@@ -82,6 +82,7 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
     store.log.headsOf(lost).filter((head) => head !== winner && hasSameOutcome(store, head, lost));
   return {
     ...store.behaviour.conflicts,
+    ...(store.kind.needsPassword === true && spec !== undefined && { needsPassword: true }),
     kind: store.recordKind,
     key: `${lost.digest} ${winner.digest}`,
     lost: sideOf(store, lost),
@@ -112,7 +113,11 @@ function sideOf<Spec extends object>(store: Store<Spec>, edit: Edit): ConflictSi
   return { description: describe(store, edit), content: store.specWith(edit) ?? null };
 }
 
-function describe<Spec extends object>(store: Store<Spec>, { content, name, part }: Edit): string {
+function describe<Spec extends object>(store: Store<Spec>, edit: Edit): string {
+  const { content, name, part } = edit;
+  const { behaviour } = store;
+  const spec = behaviour.describe && part === MAIN ? store.specWith(edit) : undefined;
+  if (spec && behaviour.describe) return behaviour.describe(spec);
   const subject = store.subjectOf(name);
   if (part !== MAIN) return `${content === null ? "Removal" : "Change"} of ${part} of ${subject}`;
   return content === null ? `Deletion of ${subject}` : capitalized(subject.replace(/^the /, ""));

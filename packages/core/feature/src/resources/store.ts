@@ -102,9 +102,10 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     return this.edit(this.kind.nameOf(spec), () => spec, call);
   }
 
-  /** @throws MeshError NOT_FOUND; as `edit` */
+  /** @throws MeshError NOT_FOUND, unless the kind has no key; as `edit` */
   delete(name: string, call: CallContext): Promise<void> {
-    return this.edit(name, () => void (this.isContested(name) || this.require(name)), call);
+    const mayBeMissing = () => this.kind.key.length === 0 || this.isContested(name);
+    return this.edit(name, () => void (mayBeMissing() || this.require(name)), call);
   }
 
   /**
@@ -164,9 +165,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** What the user reads, as the kind shows it. It reports the revision. @throws MeshError NOT_FOUND */
   async answer(name: string, call: CallContext): Promise<Shown> {
-    const resource = this.require(name);
-    call.tell?.({ revision: resource.revisionId });
-    const shown = await this.show(resource, call.requester);
+    call.tell?.({ revision: this.revisionOf(name) });
+    const shown = await (this.behaviour.showSetting?.() ?? this.show(this.require(name), call.requester));
     if (shown !== undefined) return shown;
     throw new MeshError("PERMISSION_DENIED", `You have no right to see ${this.subjectOf(name)}`);
   }

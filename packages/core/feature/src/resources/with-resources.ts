@@ -4,6 +4,7 @@ import type { BackupPart } from "../backup.ts";
 import type { Feature } from "../index.ts";
 import { backupOf } from "./backup-part.ts";
 import { historyOf, historyProcedure, undo } from "./history.ts";
+import { confirmed } from "./password.ts";
 import { conflictsOf, signedRecordsOf } from "./review.ts";
 import type { ResourceStore } from "./store.ts";
 
@@ -52,13 +53,17 @@ function standardProcedures(store: AnyStore): Implementation[] {
       return { items: items.filter((item) => item !== undefined) };
     },
     get: (key, call) => store.answer(nameOf(key), call),
-    async set(spec, call) {
+    async set(input, call) {
+      const spec = await confirmed(store, input, call);
       await store.save(spec, call);
       return store.answer(nameOf(spec), call);
     },
     delete: (key, call) => store.delete(nameOf(key), call),
     history: async (key, call) => ({ items: await historyOf(store, nameOf(key), call) }),
-    undo: (input, call) => undo(store, { name: nameOf(input), to: input["to"] as string | undefined }, call),
+    async undo(input, call) {
+      await confirmed(store, input, call);
+      return undo(store, { name: nameOf(input), to: input["to"] as string | undefined }, call);
+    },
   };
   return Object.entries(procedures).map(([verb, definition]) => {
     const implementation = implement(definition, handlers[verb as ResourceVerb]);

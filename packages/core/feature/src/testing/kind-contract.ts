@@ -5,6 +5,7 @@ import type { Feature } from "../index.ts";
 import { historyOf, undo } from "../resources/history.ts";
 import type { AnyStore } from "../resources/with-resources.ts";
 import { applyAll, restoreRequest, savedBy } from "./recovery.ts";
+import { TEST_PASSWORD } from "./test-machine.ts";
 import type { TestMesh } from "./test-mesh.ts";
 
 export interface KindUnderTest<Spec> {
@@ -102,7 +103,11 @@ export function describeKind<Spec extends object>(
       await save("a", undefined);
       expect(read("b")).toBeUndefined();
       const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) });
-      const comparison = await part?.compare?.(saved, { ...request, successorOf: (node) => node });
+      const comparison = await part?.compare?.(saved, {
+        ...request,
+        password: TEST_PASSWORD,
+        successorOf: (node) => node,
+      });
       await run(applyAll(comparison?.differences ?? []));
       expect(read("b")).toEqual(part && specs[0]);
     });

@@ -129,6 +129,13 @@ export interface Behaviour<Spec, Shown = Spec> {
   /** For the list of signed records: whether the feature asks `isUnderReview`, or obeys the limits of `unverified` edits. */
   readonly inReview?: "restricts" | "stops";
   readonly parts?: Parts;
+  /**
+   * For a kind whose resources exist without an edit, as nodes do: the spec that their parts have until they are edited.
+   * Deleting a resource sets it back to that. `ResourceStore.all` lists only the edited ones.
+   *
+   * @returns undefined if there is no such resource. Its edits then leave the document
+   */
+  initial?(this: void, id: string): Spec | undefined;
   readonly references?: readonly Reference[];
   /** Identifies the kind among conflicts and signed records. By default the noun, with hyphens. */
   readonly recordKind?: string;

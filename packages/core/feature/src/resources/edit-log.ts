@@ -42,6 +42,8 @@ export interface EditLogOptions {
   /** Called when the heads of this resource have changed, or without an id when the unverified edits may have. */
   readonly onChange: (id?: string) => void;
   readonly onOverruled: ((lost: Edit) => void) | undefined;
+  /** Set for a kind with `Behaviour.initial`. Its deletions hide initial values, so they stay while their resource exists. */
+  readonly exists: ((id: string) => boolean) | undefined;
 }
 
 /** A change of one part, before it is signed. */
@@ -114,7 +116,7 @@ export class EditLog implements Service {
   }
 
   ids(): string[] {
-    return [...this.#heads.keys()];
+    return [...this.#heads.keys()].filter((id) => this.#options.exists?.(id) !== false);
   }
 
   /** The heads of each part, with the winner first. */
@@ -130,7 +132,7 @@ export class EditLog implements Service {
   unverified(): readonly Edit[] {
     return this.#unverified.filter((edit) => {
       const [winner] = this.headsOf(edit);
-      if (edit.content === null && !winner?.content) return false;
+      if (!(this.#options.exists?.(edit.id) ?? edit.content ?? winner?.content)) return false;
       return !this.#isKnown(edit) && (winner === undefined || winnerFirst(edit, winner) < 0);
     });
   }
@@ -199,7 +201,9 @@ export class EditLog implements Service {
     const replaced = published.filter(({ edit }) =>
       edits.some((each) => isSamePart(each, edit) && hasSeen(each, edit)),
     );
-    await this.#document.write(edits, [...replaced, ...oldDeletions(published)]);
+    const { exists } = this.#options;
+    const obsolete = exists ? published.filter(({ edit }) => !exists(edit.id)) : oldDeletions(published);
+    await this.#document.write(edits, [...replaced, ...obsolete]);
     for (const edit of edits) this.#accept(edit);
     // The reconciler tries again, and logs the error.
     await this.#saving.add().catch(() => this.#reconciler.trigger());
@@ -331,7 +335,11 @@ export class EditLog implements Service {
             (edit) => edit.digest === head.digest && edit.signature === head.signature,
           );
           // A lone deletion has nothing to hide. An edit that has just arrived is judged in the next pass.
-          const isNeeded = head.content !== null || ofPart.length > 0 || heads.length > 1;
+          const isNeeded =
+            head.content !== null ||
+            this.#options.exists !== undefined ||
+            ofPart.length > 0 ||
+            heads.length > 1;
           const isCurrent = ofPart.every((edit) => this.#isKnown(edit) || this.#unverified.includes(edit));
           if (!isThere && isNeeded && isCurrent && this.headsOf(head).includes(head))
             await this.#document.writeBack(head);

@@ -174,7 +174,10 @@ function revisionsOf<Spec extends object>(
       isWhole: inForce.at(-1)?.parent === null,
     }));
     if (then.some(({ found, isWhole }) => found === undefined && !isWhole)) break;
-    const spec = store.specOf(new Map(then.map(({ found, part }) => [part, found?.content ?? null])));
+    const spec = store.specOf(
+      edit.id,
+      new Map(then.flatMap(({ found, part }) => (found ? [[part, found.content]] : []))),
+    );
     revisions.push(revisionOf(edit, isOverruled ? "overruled" : previous ? "replaced" : "current", spec));
     if (!isOverruled) previous = edit;
   }

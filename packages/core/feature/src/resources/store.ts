@@ -17,8 +17,11 @@ export type Update<Spec> = (before: Spec | undefined) => Spec | undefined | Prom
 export interface EditOptions {
   /** A head that the edit replaces even if its content stays the same. */
   readonly replaces?: Edit;
+  /** Parts without an edit that are signed even if they stay as `Behaviour.initial` has them. */
+  readonly confirms?: readonly string[];
 }
 
+const UNEDITED = { revision: 0, changedAt: "1970-01-01T00:00:00Z", changedBy: "", version: 0, signature: "" };
 const MAX_WAITING_EDITS = 256;
 
 /** The resources of one kind. Pass it to `withResources`, which starts it, and adds its procedures, conflicts and backup part. */
@@ -58,6 +61,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       rightsOf: (edit) => (this.#format.isValid(edit) ? (edit.rights ?? this.rightsOf(edit)) : undefined),
       onChange: (id) => this.#update(id),
       onOverruled: behaviour.onOverruled,
+      exists: behaviour.initial && ((id) => behaviour.initial?.(id) !== undefined),
     });
     for (const { field, to } of behaviour.references ?? []) {
       to.addReferrer((id) =>
@@ -75,7 +79,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** @param name may be left out for a kind without a key */
   find(name = this.kind.kind): Stored<Spec> | undefined {
-    const resource = this.#index().get(name);
+    // An initial spec can change unnoticed, so such a resource is not cached.
+    const resource = this.behaviour.initial ? this.#read(name) : this.#index().get(name);
     return resource && !this.#isGone(resource) ? this.#inForce(resource) : undefined;
   }
 
@@ -118,9 +123,10 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       await this.log.adopt();
       requireRevision(this.revisionOf(name), capitalized(this.subjectOf(name)), call);
       const id = options.replaces?.id ?? this.idOf(name) ?? this.#unusedId(name);
-      const stored = this.#byId.get(id);
+      const stored = this.behaviour.initial ? this.#read(id) : this.#byId.get(id);
       const before = stored && !this.#isGone(stored) ? this.#inForce(stored).spec : undefined;
-      const after = await this.#checked({ id, name, before }, await update(before), call);
+      const wanted = (await update(before)) ?? this.behaviour.initial?.(id);
+      const after = await this.#checked({ id, name, before }, wanted, call);
       const drafts = await this.#draftsFor(id, { before, after }, options);
       const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
       if (drafts.length === 0) endDryRun(call);
@@ -240,14 +246,14 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     return this.behaviour.recordKind ?? this.kind.noun.toLowerCase().replaceAll(" ", "-");
   }
 
-  specOf(contents: Contents): Spec | undefined {
-    const spec = this.#format.join(contents);
+  specOf(id: string, contents: Contents): Spec | undefined {
+    const spec = this.#format.join(this.#overInitial(id, contents));
     return spec && this.#withNames(spec);
   }
 
   /** The spec that the resource would have if this edit won. */
   specWith({ content, id, part }: Edit): Spec | undefined {
-    return this.specOf(new Map(winningContents(this.log.partsOf(id))).set(part, content));
+    return this.specOf(id, new Map(winningContents(this.log.partsOf(id))).set(part, content));
   }
 
   /** The most recent of the winning edits. */
@@ -307,27 +313,33 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   async #draftsFor(
     id: string,
     { after, before }: { readonly before: Spec | undefined; readonly after: Spec | undefined },
-    { replaces: resolved }: EditOptions,
+    { confirms = [], replaces: resolved }: EditOptions,
   ): Promise<Draft[]> {
     const parts = this.log.partsOf(id);
-    const current = winningContents(parts);
+    const current = this.#overInitial(id, winningContents(parts));
     // Other nodes may have accepted an edit that this one cannot verify, so deleting that needs a signature too.
     const contested = this.log.unverified().flatMap((edit) => (edit.id === id ? [edit.part] : []));
     const wanted: Contents =
       after === undefined ? new Map() : this.#format.split(this.#withIds(after), current.get(MAIN));
     const rank = this.behaviour.isCautious?.(after, before) === true ? "cautious" : "usual";
     const drafts: Draft[] = [];
-    for (const part of new Set([...current.keys(), ...wanted.keys(), ...(after ? [] : contested)])) {
+    for (const part of new Set([
+      ...current.keys(),
+      ...wanted.keys(),
+      ...confirms,
+      ...(after ? [] : contested),
+    ])) {
       const heads = parts.get(part) ?? [];
       const [winner] = heads;
       const content = wanted.get(part) ?? null;
       const isSettled = (head: Edit) =>
         [content, winner?.content].some((each) => isDeepStrictEqual(head.content, each));
       const isKept =
-        isDeepStrictEqual(content, winner?.content ?? null) &&
-        (part !== MAIN || isDeepStrictEqual(before, this.specOf(current))) &&
+        isDeepStrictEqual(content, current.get(part) ?? null) &&
+        (part !== MAIN || isDeepStrictEqual(before, this.specOf(id, current))) &&
         resolved?.part !== part &&
-        !contested.includes(part) &&
+        // A forged edit must not get an initial value signed.
+        !(this.behaviour.initial && !winner ? confirms : contested).includes(part) &&
         (!winner?.content || (await this.log.problemOf(winner)) === undefined);
       if (!isKept)
         drafts.push({
@@ -355,16 +367,20 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     this.#changed.emit();
   }
 
+  #overInitial(id: string, contents: Contents): Contents {
+    const initial = this.behaviour.initial?.(id);
+    return initial ? new Map([...this.#format.split(initial), ...contents]) : contents;
+  }
+
   #read(id: string): Stored<Spec> | undefined {
     const parts = this.log.partsOf(id);
-    const [spec, main, latest] = [
-      this.#format.join(winningContents(parts)),
-      parts.get(MAIN)?.[0],
-      this.latestOf(id),
-    ];
+    const initial = this.behaviour.initial?.(id);
+    const unedited = initial && { ...UNEDITED, name: id, digest: hash("sha256", JSON.stringify(initial)) };
+    const spec = this.#format.join(this.#overInitial(id, winningContents(parts)));
+    const [main, latest] = [parts.get(MAIN)?.[0] ?? unedited, this.latestOf(id) ?? unedited];
     if (spec === undefined || main === undefined || latest === undefined) return undefined;
-    const digests = [...parts.values()].map(([winner]) => winner?.digest).sort();
-    const revisionId = (parts.size === 1 ? main.digest : hash("sha256", digests.join())).slice(0, 16);
+    const digests = [...new Set([main.digest, ...parts.values().map(([winner]) => winner?.digest)])].sort();
+    const revisionId = (digests.length === 1 ? main.digest : hash("sha256", digests.join())).slice(0, 16);
     const { changedAt, changedBy, revision } = latest;
     return {
       id,

@@ -3,6 +3,7 @@ import { OLD_CARD_NOTICE, oldCardNotices } from "@pi-controller/feature/old-card
 import type { Problem, ProblemSource } from "@pi-controller/feature/problems";
 import type { MeshEvent } from "@pi-controller/schema";
 import type { Member } from "../member/feature-context.ts";
+import { crowdingProblem } from "./document-room.ts";
 import { memberProblems } from "./member-problems.ts";
 
 /** The problems of a member's documents, card, certificates and enrolment. */
@@ -11,12 +12,15 @@ export function coreProblems(
   { nodes, timeZone }: Pick<MeshContext, "nodes" | "timeZone">,
 ): ProblemSource {
   return {
-    current: () =>
-      memberProblems(nodes, {
+    current() {
+      const crowding = documents.crowding();
+      const problems = memberProblems(nodes, {
         forkedPeers: documents.forkedPeers,
         unknownTo: security.unknownTo(),
         oldCardFoundAt: documents.own.collection(oldCardNotices).get(OLD_CARD_NOTICE)?.foundAt,
-      }),
+      });
+      return crowding === undefined ? problems : [...problems, crowdingProblem(crowding)];
+    },
     async onRequest() {
       const { credentialProblem, pendingNodeProblems } = await import("./access-problems.ts");
       const { nodeCertificateProblem, rootProblems } = await import("./certificate-problems.ts");

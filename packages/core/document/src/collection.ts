@@ -15,6 +15,8 @@ import { type SharedDocument, textOf } from "./content/shared-document.ts";
 export interface CollectionDefinition<T extends object> {
   readonly name: string;
   readonly schema: z.ZodType<T>;
+  /** Its records are written even to a full document, because safety or access depends on them. They need a limit of their own. */
+  readonly isEssential?: true;
 }
 
 /**

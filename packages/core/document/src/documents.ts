@@ -14,10 +14,7 @@ import { Author } from "./author.ts";
 import type { Transaction } from "./collection.ts";
 import type { Applied } from "./commit/batch.ts";
 import { Committer } from "./commit/committer.ts";
-import type { Replica } from "./commit/replica.ts";
-import type { Draft } from "./content/draft.ts";
-import { MAX_DOCUMENT_BYTES } from "./content/limits.ts";
-import type { SharedDocument } from "./content/shared-document.ts";
+import type { Crowding, Replica } from "./commit/replica.ts";
 import { DocumentSet, type Scope } from "./document-set.ts";
 import { updateIntake } from "./intake.ts";
 import { type LoadedDocuments, loadDocuments, takeNodes } from "./load-documents.ts";
@@ -27,7 +24,7 @@ import { OwnDocument, type ReplacementOptions } from "./own-document.ts";
 import {
   type ReadonlyDocument,
   readonlyDocument,
-  transactionOn,
+  runTransaction,
   type WritableDocument,
   writableDocument,
 } from "./scope-view.ts";
@@ -254,6 +251,11 @@ export class Documents implements Service {
     return this.#components.store.localRefusal;
   }
 
+  /** What fills the mesh document, once it is nearly full. */
+  crowding(): Crowding | undefined {
+    return this.#set.mesh.crowding;
+  }
+
   status(): DocumentsStatus {
     const { lastError } = this.#committer;
     const nodes = [...this.#set.nodes.values()];
@@ -365,7 +367,9 @@ export class Documents implements Service {
       const { mesh } = this.#set;
       const draft = batch.draft(mesh, this.#author.meshClient, this.#author.hotKeys);
       if (draft !== undefined)
-        results.push(this.#run(change, { draft, document: mesh.document, bytes: mesh.bytes }));
+        results.push(
+          runTransaction(change, { draft, document: mesh.document, logBytes: mesh.bytes }, this.#set),
+        );
       return draft !== undefined;
     });
     return results[0] as R;
@@ -375,27 +379,10 @@ export class Documents implements Service {
     await this.#writable;
     const results: R[] = [];
     await this.#own.write((draft, document) => {
-      results.push(this.#run(change, { draft, document, bytes: this.#own.held?.replica.bytes ?? 0 }));
+      const logBytes = this.#own.held?.replica.bytes ?? 0;
+      results.push(runTransaction(change, { draft, document, logBytes }, this.#set));
     });
     return results[0] as R;
-  }
-
-  /** Adds a transaction's writes to a draft: all of them, or none if it throws. */
-  #run<R>(
-    change: (transaction: Transaction) => R,
-    target: { readonly draft: Draft; readonly document: SharedDocument; readonly bytes: number },
-  ): R {
-    const draft = target.draft.fork();
-    const result = change(transactionOn(draft, target.document, this.#set));
-    const adds = draft.changes().some(({ record }) => record !== undefined);
-    if (adds && target.bytes > MAX_DOCUMENT_BYTES) {
-      throw new MeshError(
-        "RESOURCE_EXHAUSTED",
-        `The document is full: its limit is ${MAX_DOCUMENT_BYTES / 1024 ** 2} MiB. Delete what you no longer need`,
-      );
-    }
-    draft.merge();
-    return result;
   }
 
   #onApplied(applied: readonly Applied[]): void {

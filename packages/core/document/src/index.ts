@@ -5,6 +5,7 @@ export {
   type ReadonlyCollection,
   type Transaction,
 } from "./collection.ts";
+export type { Crowding } from "./commit/replica.ts";
 export { canonicalJson } from "./content/canonical-json.ts";
 export { MAX_RECORD_LENGTH } from "./content/limits.ts";
 export { Documents } from "./documents.ts";

@@ -24,6 +24,7 @@ export const announcedDocuments = defineCollection({
   name: "documents",
   backup: { omitted: "derived" },
   schema: announcedDocumentSchema,
+  isEssential: true,
 });
 
 export const MESH_LOG = "mesh";

@@ -8,6 +8,8 @@ import {
   toRecord,
 } from "./collection.ts";
 import type { Draft } from "./content/draft.ts";
+import { MAX_DOCUMENT_BYTES } from "./content/limits.ts";
+import { requireRoom } from "./content/room.ts";
 import type { SharedDocument } from "./content/shared-document.ts";
 import type { DocumentSet, Scope } from "./document-set.ts";
 
@@ -75,8 +77,33 @@ function changeOf<T>(id: string, get: (id: string) => T | undefined): Collection
   };
 }
 
-/** A transaction on a draft of a document. */
-export function transactionOn(draft: Draft, document: SharedDocument, set: DocumentSet): Transaction {
+/**
+ * Adds a transaction's writes to a draft: all of them, or none if it throws.
+ *
+ * @throws MeshError RESOURCE_EXHAUSTED if the document is full
+ */
+export function runTransaction<R>(
+  change: (transaction: Transaction) => R,
+  { document, draft, logBytes }: { draft: Draft; document: SharedDocument; logBytes: number },
+  set: DocumentSet,
+): R {
+  const fork = draft.fork();
+  const transaction = transactionOn(fork, document, set);
+  // The log is larger than the records in it, so a short one needs no measuring.
+  let mayBeRefused = logBytes > MAX_DOCUMENT_BYTES / 2;
+  const result = change({
+    ...transaction,
+    put(definition, id, value) {
+      if (definition.isEssential === true) mayBeRefused = false;
+      transaction.put(definition, id, value);
+    },
+  });
+  if (mayBeRefused) requireRoom(document, fork.changes());
+  fork.merge();
+  return result;
+}
+
+function transactionOn(draft: Draft, document: SharedDocument, set: DocumentSet): Transaction {
   const get = <T extends object>(definition: CollectionDefinition<T>, id: string): T | undefined => {
     // Most records are unchanged, so use the cache, which also logs each invalid one only once.
     if (!draft.isWritten(definition.name, id)) return set.reader.read(definition, id, document);

@@ -25,6 +25,7 @@ export const announcementsCollection = defineCollection({
   name: "announcements",
   backup: { omitted: "derived" },
   schema: announcementSchema,
+  isEssential: true,
 });
 
 /** Each machine's board description, in its node's own document. */

@@ -57,6 +57,8 @@ export class SharedDocument {
   #digest: string | undefined;
   /** Cached by collection, so that a write does not make the whole document be hashed again. */
   #checksums: Map<string, string> | undefined;
+  /** The bytes of each collection's records, cached likewise. */
+  #sizes: Map<string, number> | undefined;
   #touched = new Map<string, Set<string>>();
 
   /** Applies updates that passed `inspectUpdate` or come from this peer's own store. */
@@ -67,7 +69,10 @@ export class SharedDocument {
     doc.transact(() => {
       for (const update of updates) Y.applyUpdate(doc, update);
     });
-    for (const collection of this.#touched.keys()) this.#checksums?.delete(collection);
+    for (const collection of this.#touched.keys()) {
+      this.#checksums?.delete(collection);
+      this.#sizes?.delete(collection);
+    }
     return this.#touched;
   }
 
@@ -122,6 +127,25 @@ export class SharedDocument {
         if (record !== undefined) yield [collection, id, record];
       }
     }
+  }
+
+  /** The bytes of each collection's records, without tombstones. */
+  sizes(): ReadonlyMap<string, number> {
+    this.#sizes ??= new Map();
+    for (const collection of this.collections()) {
+      if (this.#sizes.has(collection)) continue;
+      let bytes = 0;
+      for (const id of this.ids(collection))
+        bytes += bytesOfRecord(collection, id, this.record(collection, id));
+      this.#sizes.set(collection, bytes);
+    }
+    return this.#sizes;
+  }
+
+  contentBytes(): number {
+    return this.sizes()
+      .values()
+      .reduce((sum, bytes) => sum + bytes, 0);
   }
 
   /** The last struct written under an id, even if deleted. It is the origin of the next write. */
@@ -251,6 +275,11 @@ export class SharedDocument {
 /** A record's raw, unvalidated JSON. */
 export function textOf(cell: Cell): string {
   return String(cell.getContent()[0]);
+}
+
+/** @param record undefined if it does not exist */
+export function bytesOfRecord(collection: string, id: string, record: string | undefined): number {
+  return record === undefined ? 0 : collection.length + id.length + Buffer.byteLength(record);
 }
 
 function digestOf(snapshot: Y.Snapshot): string {

@@ -24,6 +24,7 @@ export const trustCollection = defineCollection({
   name: "trust",
   backup: { part: "users" },
   schema: envelopeSchema,
+  isEssential: true,
 });
 
 /** Maximum records merged or rewritten in one step. */

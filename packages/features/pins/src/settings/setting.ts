@@ -42,6 +42,7 @@ export const settingsCollection = defineCollection({
   name: "gpio-settings",
   backup: { part: "settings" },
   schema: settingSchema,
+  isEssential: true,
 });
 
 export const POLICY = "policy";

@@ -13,6 +13,7 @@ import { withClusterJobs } from "./cluster/index.ts";
 import { clusterTheftWatch } from "./cluster/theft-watch.ts";
 import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
+import { TextFiles } from "./files/text-files.ts";
 import { lazyRunner } from "./lazy-runner.ts";
 import type { manifest } from "./manifest.ts";
 import { collectJobMetrics, NO_JOBS } from "./metrics.ts";
@@ -73,6 +74,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       oldCopy,
       pins,
       runner,
+      texts: new TextFiles(join(directory, "texts")),
       unrestoredDirectories: () => ports.unrestoredNames("job-directories"),
     }),
   });

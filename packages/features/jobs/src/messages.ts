@@ -1,7 +1,7 @@
 // Peer-to-peer messages about jobs; see docs/internals/protocol/jobs.md. The feature loads this file even when it is unused.
 import { type PeerInput, type PeerOutput, peerMethods } from "@pi-controller/mesh";
 import { pollSchema, procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema } from "@pi-controller/schema";
+import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import { jobSignalSchema, READ_JOB_CONTENTS, RUN_JOBS } from "./contract/jobs.ts";
 import { jobNameSchema, jobSpecSchema } from "./contract/spec.ts";
@@ -47,6 +47,11 @@ export const requests = peerMethods(
     "jobs.start": { input: signedJobSchema, output: statusSchema.nullable() },
     "jobs.status": { input: z.object({ job: jobIdSchema }), output: statusSchema },
     "jobs.signed-job": { input: z.object({ evidence: z.string().max(256) }), output: signedJobSchema },
+    /** The signed text of a schedule or service, or null if the node has another revision. */
+    "jobs.text": {
+      input: z.object({ job: jobIdSchema, digest: sha256Schema }),
+      output: signedJobSchema.shape.text.nullable(),
+    },
     "jobs.claim": {
       input: z.object({ schedule: jobIdSchema, claim: claimSchema }),
       output: z.object({

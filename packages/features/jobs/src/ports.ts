@@ -114,3 +114,13 @@ export interface DirectoriesPort {
   /** Does nothing for a run without a directory. */
   close(run: string): Promise<void>;
 }
+
+/** This node's copies of the long signed texts that the mesh document names, by digest. */
+export interface TextsPort {
+  /** @returns undefined if it is missing or unreadable. The caller checks it against the digest */
+  read(digest: string): Promise<string | undefined>;
+  /** Does nothing if it exists. Resolves once it is durable. */
+  add(digest: string, text: string): Promise<void>;
+  /** @param needed called once no `add` is under way */
+  removeExcept(needed: () => ReadonlySet<string | undefined>): Promise<void>;
+}

@@ -20,6 +20,7 @@ const TIMEOUT_MS: Readonly<Record<Method, number>> = {
   "jobs.claim": 2_000,
   "jobs.report": 3_000,
   "jobs.signed-job": 2_000,
+  "jobs.text": 3_000,
 };
 
 /** Sends and answers the scheduler's requests. A request to this node is a plain call. */

@@ -32,7 +32,14 @@ import { collectJobMetrics } from "./metrics.ts";
 import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
 import type { OldCopyWatch } from "./old-copy.ts";
-import type { AttachmentsPort, DirectoriesPort, LocksPort, PinsPort, SchedulerContext } from "./ports.ts";
+import type {
+  AttachmentsPort,
+  DirectoriesPort,
+  LocksPort,
+  PinsPort,
+  SchedulerContext,
+  TextsPort,
+} from "./ports.ts";
 import { standingProblems } from "./problems/standing-problems.ts";
 import { RevocationWatch } from "./revocation.ts";
 import { JobRoles } from "./roles/job-roles.ts";
@@ -53,6 +60,8 @@ export interface SchedulerPorts {
   readonly runner: Runner;
   /** Without it, jobs cannot have secrets or input files. */
   readonly attachments?: AttachmentsPort | undefined;
+  /** Without it, long schedules and services are published whole. */
+  readonly texts?: TextsPort | undefined;
   readonly pins?: PinsPort | undefined;
   /** Without it, jobs keep no files between their runs. */
   readonly directories?: DirectoriesPort | undefined;
@@ -278,6 +287,7 @@ export class Scheduler implements Service {
         witnessed: this.#store.witnessed(job, from),
       }),
       "jobs.signed-job": ({ evidence }, from) => this.roles.signedJobFor(evidence, from),
+      "jobs.text": ({ digest, job }) => this.#standing.storedText(job, digest) ?? null,
       "jobs.claim": (request, from) => overlap.answer(request, from),
       "jobs.report": (report, from) => {
         this.#custodian.receive(report, from);

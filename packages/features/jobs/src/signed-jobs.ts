@@ -8,7 +8,7 @@ import { deleteJob, READ_JOB_CONTENTS, RUN_JOBS } from "./contract/jobs.ts";
 import { REVOKED } from "./contract/views.ts";
 import type { JobStore } from "./history/job-store.ts";
 import { haveSameOutcome, type LostJobs } from "./lost-jobs.ts";
-import { type AcceptedJob, digestOf, supersedes } from "./model/definition.ts";
+import { type AcceptedJob, digestOf, signedDigestOf, supersedes } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
 import { authorsNeededBy, hasLostRole, suspensionOf, theftOf } from "./revocation.ts";
 import type { StandingJobs } from "./standing-jobs.ts";
@@ -126,7 +126,7 @@ export class SignedJobs {
   ): Promise<Pick<SignedRecord, "description" | "digest" | "problem" | "rights" | "signature">> {
     const signed = {
       signature: job.signed.signature,
-      digest: digestOf(job.signed.text),
+      digest: signedDigestOf(job.signed),
       rights: rightsOf(job),
     };
     const problem = await this.#components.signatures.problemOf(signed);

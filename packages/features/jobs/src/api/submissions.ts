@@ -33,6 +33,7 @@ import {
   lockNameOf,
   MAX_CUSTODIANS,
   runsAnywhere,
+  withoutProgram,
 } from "../model/definition.ts";
 import { moveWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
@@ -418,8 +419,7 @@ export function audienceOf(job: JobDefinition): Audience {
 
 /** A deleted job is remembered, but its program and environment are not. */
 function withoutContents({ secrets: _secrets, ...job }: JobDefinition): JobDefinition {
-  const { image: _image, script: _script, ...spec } = job.spec;
-  return { ...job, spec: { ...spec, command: [], env: {}, inputs: [], outputs: [] } };
+  return withoutProgram(job);
 }
 
 function requireRoom(count: number, maximum: number, what: string): void {

@@ -2,9 +2,11 @@ import { BoundedCache, type Unsubscribe } from "@pi-controller/runtime";
 import { type NodeId, parseJson } from "@pi-controller/schema";
 import {
   type AcceptedJob,
+  digestOf,
   isStanding,
   parseJob,
   type SignedJob,
+  signedDigestOf,
   signedJobSchema,
 } from "../model/definition.ts";
 import { type Progress, parseNote, type RunKey } from "../model/progress.ts";
@@ -46,6 +48,9 @@ interface SignedRow extends Omit<SignedJob, "lineage"> {
 export class JobStore {
   readonly #sql: Sql;
   readonly #parsed = new BoundedCache<string, AcceptedJob>({ maxBytes: 4 * 1024 * 1024 });
+  /** Many requests go through all schedules and services, which would keep evicting each other from the cache. */
+  readonly #standing = new Map<string, AcceptedJob>();
+  #digests: Map<string, string> | undefined;
   readonly #listeners = new Map<string, Set<() => void>>();
   /** The sync that each job's last durable write is waiting for. */
   readonly #syncs = new Map<string, Promise<void>>();
@@ -78,11 +83,11 @@ export class JobStore {
   }
 
   job(id: string): AcceptedJob | undefined {
-    const cached = this.#parsed.get(id);
+    const cached = this.#standing.get(id) ?? this.#parsed.get(id);
     if (cached !== undefined) return cached;
     const [row] = this.#sql.all<SignedRow>("SELECT text, signature, lineage FROM jobs WHERE id = ?", id);
     const job = row && parseJob(signedJobOf(row));
-    if (job !== undefined) this.#parsed.set(id, job);
+    if (job !== undefined) this.#remember(job);
     return job;
   }
 
@@ -91,11 +96,14 @@ export class JobStore {
     return this.#jobs("SELECT id FROM jobs WHERE expires_ms IS NULL AND state != 'deleted' ORDER BY id");
   }
 
-  /** Includes deleted ones, which are kept so that an old revision cannot bring them back. They may be too many to parse. */
-  standingTexts(): { readonly id: string; readonly text: string }[] {
-    return this.#sql.all<{ id: string; text: string }>(
-      "SELECT id, text FROM jobs WHERE expires_ms IS NULL ORDER BY id",
+  /** By id. It includes deleted ones, which are kept so that an old revision cannot bring them back, and may be too many to parse. */
+  standingDigests(): ReadonlyMap<string, string> {
+    this.#digests ??= new Map(
+      this.#sql
+        .all<{ id: string; text: string }>("SELECT id, text FROM jobs WHERE expires_ms IS NULL")
+        .map(({ id, text }) => [id, digestOf(text)]),
     );
+    return this.#digests;
   }
 
   /** Newest first. */
@@ -132,7 +140,8 @@ export class JobStore {
     };
     this.#sql.transaction(save);
     if (state !== "active" || isStanding(job)) this.#startSync(id);
-    this.#parsed.set(id, job);
+    if (isStanding(job)) this.#digests?.set(id, signedDigestOf(signed));
+    this.#remember(job);
     this.#notify(id);
   }
 
@@ -301,6 +310,12 @@ export class JobStore {
 
   lastSequence(): number {
     return this.#sql.all<{ last: number | null }>("SELECT max(sequence) AS last FROM runs")[0]?.last ?? 0;
+  }
+
+  #remember(job: AcceptedJob): void {
+    this.#standing.delete(job.id);
+    this.#parsed.delete(job.id);
+    (isStanding(job) && job.state !== "deleted" ? this.#standing : this.#parsed).set(job.id, job);
   }
 
   #jobs(sql: string, ...values: (number | string)[]): AcceptedJob[] {

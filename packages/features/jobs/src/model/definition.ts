@@ -118,6 +118,21 @@ export function digestOf(text: string): string {
   return hash("sha256", `job\n${text}`);
 }
 
+const digests = new WeakMap<SignedJob, string>();
+
+/** Like `digestOf`, but each text is hashed only once. @param signed may be an outline from the mesh document, which names its digest */
+export function signedDigestOf(signed: SignedJob & { readonly digest?: string | undefined }): string {
+  const digest = signed.digest ?? digests.get(signed) ?? digestOf(signed.text);
+  digests.set(signed, digest);
+  return digest;
+}
+
+/** Leaves out a job's program and environment. */
+export function withoutProgram<Job extends JobDefinition>(job: Job): Job {
+  const { image: _image, script: _script, ...spec } = job.spec;
+  return { ...job, spec: { ...spec, command: [], env: {}, inputs: [], outputs: [] } };
+}
+
 /** The digest that a user signs to let a node trigger a schedule; see `delegation.ts`. */
 export function grantDigestOf(schedule: string, node: NodeId): string {
   return hash("sha256", `job grant\n${schedule}\n${node}`);

@@ -29,6 +29,7 @@ interface Machine {
   /** Replace the defaults from the next start of its peer. */
   ports: Partial<SchedulerPorts>;
   database?: Database;
+  readonly texts: Map<string, string>;
 }
 
 /** A process that a runner has started. */
@@ -85,7 +86,7 @@ export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> 
 
   machine(name: string): Machine {
     const { id } = this.node(name);
-    const machine = this.#machines.get(id) ?? { runner: this.#createRunner(id), ports: {} };
+    const machine = this.#machines.get(id) ?? { runner: this.#createRunner(id), ports: {}, texts: new Map() };
     this.#machines.set(id, machine);
     return machine;
   }
@@ -172,6 +173,14 @@ export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> 
         },
         locks: this.locks.portFor(() => !this.#cutOff.has(node.id) && !signal.aborted),
         runner: machine.runner,
+        texts: {
+          read: async (digest) => machine.texts.get(digest),
+          add: async (digest, text) => void machine.texts.set(digest, text),
+          async removeExcept(needed) {
+            for (const digest of new Set(machine.texts.keys()).difference(needed()))
+              machine.texts.delete(digest);
+          },
+        },
         oldCopy: { forgottenUntilMs: () => 0 },
         ...machine.ports,
       },

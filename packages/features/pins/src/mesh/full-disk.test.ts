@@ -205,6 +205,21 @@ describe("a restart after a full disk", () => {
     expect(level()).toBe("high");
   });
 
+  it("says that a write has reached the pin", async () => {
+    await startAndFill();
+    expect(await write("low")).toMatch(
+      /^RESOURCE_EXHAUSTED GPIO18 has the new value, but that is not saved yet/,
+    );
+  });
+
+  it("says that a release has taken effect", async () => {
+    await startAndFill();
+    const release = refusalOf(gpio().release(pump.id, { token: pump.token }, contextOf()));
+    expect(await mesh.finish(release)).toMatch(
+      /^RESOURCE_EXHAUSTED GPIO18 is released, but that is not saved yet/,
+    );
+  });
+
   it("does not revive a released output", async () => {
     await startAndFill();
     await mesh.finish(refusalOf(gpio().release(pump.id, { token: pump.token }, contextOf())));

@@ -1,6 +1,7 @@
 import type { ReservationRecord } from "@pi-controller/hardware/schemas";
 import type { EndReason } from "../../ledger/ledger.ts";
 import type { BaseParts } from "../base-parts.ts";
+import { notSaved } from "../records/not-saved.ts";
 import { eventDataOf } from "../reporting/events.ts";
 import type { Reservation } from "../reservation.ts";
 import type { SafeStateController } from "../stopping/safe-state-controller.ts";
@@ -62,7 +63,9 @@ export class ReservationReleaser {
     } catch (error) {
       onUnfinished();
       await records.markBehind(present);
-      throw error;
+      throw safe.length === 0
+        ? error
+        : notSaved(`${safe.map(({ record }) => record.resource).join(", ")} is released`, error);
     }
     for (const reservation of safe) this.#forget(reservation, options.correlationId);
     if (failed.length > 0) {

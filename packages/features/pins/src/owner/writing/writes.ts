@@ -6,6 +6,7 @@ import { MeshError } from "@pi-controller/schema";
 import { valueFits } from "../../ledger/validation.ts";
 import type { OwnerParts } from "../parts.ts";
 import type { PinWrite, WriteResult } from "../pin-owner.ts";
+import { notSaved } from "../records/not-saved.ts";
 import type { Reservation } from "../reservation.ts";
 import { guarded } from "./guard.ts";
 import { asHardwareError } from "./hardware-calls.ts";
@@ -113,6 +114,8 @@ export class Writes {
         desired: reservation.kept,
         desiredAt: new Date(reservation.valueOfMs).toISOString(),
       }));
+    } catch (error) {
+      throw notSaved(`${reservation.record.resource} has the new value`, error);
     } finally {
       reservation.keeping--;
     }

@@ -64,6 +64,7 @@ export function diskError(problem: StorageProblem, directory: string): MeshError
   const code = problem === "full" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
   return new MeshError(code, `The disk that holds ${directory} ${is}. ${remedy}`, {
     manual: "guides/disks#full-or-read-only",
+    ...(problem === "full" && { reason: "DISK_FULL" }),
   });
 }
 

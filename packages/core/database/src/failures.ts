@@ -47,7 +47,7 @@ export function isFull(error: unknown): boolean {
 export function describeFailure(error: unknown, file: DatabaseFile): MeshError {
   if (error instanceof MeshError) return error;
   const [code, message] = description(error, file);
-  return new MeshError(code, message, { cause: error });
+  return new MeshError(code, message, { cause: error, ...(isFull(error) && { reason: "DISK_FULL" }) });
 }
 
 /** Runs `work`, and translates its errors with `describeFailure`. */

@@ -81,6 +81,6 @@ function migrationFailure(error: unknown, { name, path }: DatabaseFile, migratio
   return new MeshError(
     isFull(error) ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE",
     `Migration "${migration.name}" of the ${name} ${path} failed and was rolled back: ${reason}`,
-    { cause: error },
+    { cause: error, ...(isFull(error) && { reason: "DISK_FULL" }) },
   );
 }

@@ -41,5 +41,5 @@ export async function spool(
 
 function diskFull(): MeshError {
   const message = "Not enough disk space on this node: an upload needs twice the archive's uncompressed size";
-  return new MeshError("RESOURCE_EXHAUSTED", message);
+  return new MeshError("RESOURCE_EXHAUSTED", message, { reason: "DISK_FULL" });
 }

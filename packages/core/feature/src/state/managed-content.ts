@@ -283,9 +283,9 @@ function readError({ name }: ManagedFile, reason: string): MeshError {
 function writeError({ name }: ManagedFile, cause: unknown): MeshError {
   if (cause instanceof MeshError) return cause;
   const reason = errorCode(cause) ?? errorMessage(cause);
-  const code = reason === "ENOSPC" || reason === "EDQUOT" ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
-  return new MeshError(code, `The node could not save ${name} to its disk: ${reason}`, {
-    cause,
-    manual: "guides/disks#full-or-read-only",
-  });
+  const details = { cause, manual: "guides/disks#full-or-read-only" };
+  if (reason !== "ENOSPC" && reason !== "EDQUOT")
+    return new MeshError("UNAVAILABLE", `The node could not save ${name} to its disk: ${reason}`, details);
+  const message = `The node could not save ${name}, because its disk is full (${reason})`;
+  return new MeshError("RESOURCE_EXHAUSTED", message, { ...details, reason: "DISK_FULL" });
 }

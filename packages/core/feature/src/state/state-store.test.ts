@@ -86,6 +86,13 @@ describe("writing a state file", () => {
     expect(file.values()).toEqual([{ text: "a" }]);
   });
 
+  it("gives the reason DISK_FULL for a write that a full disk refuses", async () => {
+    const { disk, store } = await start("{}");
+    const file = store.open(notes, map);
+    disk.isFull = true;
+    await expect(file.set("a", { text: "a" })).rejects.toMatchObject({ reason: "DISK_FULL" });
+  });
+
   it.each(["constructor", "__proto__"])("treats %s like any other key", async (key) => {
     const { disk, store } = await start("{}");
     const file = store.open(notes, map);

@@ -52,8 +52,9 @@ export function dockerFailure({ exitCode, stderr }: ProgramResult): MeshError {
 
 /** @param output all that Docker has said, which may tell that the disk is full */
 export function dockerError(message: string, output = message): MeshError {
-  const code = /no space left on device/i.test(output) ? "RESOURCE_EXHAUSTED" : "FAILED_PRECONDITION";
-  return new MeshError(code, message.slice(0, MAX_MESSAGE_LENGTH));
+  const text = message.slice(0, MAX_MESSAGE_LENGTH);
+  if (!/no space left on device/i.test(output)) return new MeshError("FAILED_PRECONDITION", text);
+  return new MeshError("RESOURCE_EXHAUSTED", text, { reason: "DISK_FULL" });
 }
 
 export function notRunning(): MeshError {

@@ -23,6 +23,7 @@ export async function responseTo(request: ClientRequest): Promise<IncomingMessag
 
 export function transferError(error: unknown): MeshError {
   if (error instanceof MeshError) return error;
-  const code = /no space left/i.test(errorMessage(error)) ? "RESOURCE_EXHAUSTED" : "UNAVAILABLE";
-  return new MeshError(code, `The transfer of the app's data failed: ${errorMessage(error)}`);
+  const message = `The transfer of the app's data failed: ${errorMessage(error)}`;
+  if (!/no space left/i.test(message)) return new MeshError("UNAVAILABLE", message);
+  return new MeshError("RESOURCE_EXHAUSTED", message, { reason: "DISK_FULL" });
 }

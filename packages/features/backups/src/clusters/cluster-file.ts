@@ -140,6 +140,7 @@ export async function openClusterFile(
       throw new MeshError(
         "RESOURCE_EXHAUSTED",
         "This node does not have enough disk space for the cluster's data",
+        { reason: "DISK_FULL" },
       );
     }
     throw badBackup("is incomplete or damaged", error);

@@ -60,7 +60,7 @@ export function pageFile(path: string): PageFile {
       await forWriting();
       const { bavail, bsize } = await statfs(path);
       if (bavail * bsize < count * PAGE_BYTES + SPARE_BYTES) {
-        throw new MeshError("RESOURCE_EXHAUSTED", "the disk is nearly full");
+        throw new MeshError("RESOURCE_EXHAUSTED", "the disk is nearly full", { reason: "DISK_FULL" });
       }
       const zeros = Buffer.alloc(ZERO_PAGES * PAGE_BYTES);
       for (let done = 0; done < count; done += ZERO_PAGES) {

@@ -20,9 +20,13 @@ export function folderError(error: unknown, folder: string, mount: Mount | undef
     case "EROFS":
       return new MeshError("PERMISSION_DENIED", whyReadOnly(folder, mount));
     case "ENOSPC":
-      return new MeshError("RESOURCE_EXHAUSTED", `The drive that holds ${folder} is full`);
+      return new MeshError("RESOURCE_EXHAUSTED", `The drive that holds ${folder} is full`, {
+        reason: "DISK_FULL",
+      });
     case "EDQUOT":
-      return new MeshError("RESOURCE_EXHAUSTED", `The disk quota for ${folder} has been exceeded`);
+      return new MeshError("RESOURCE_EXHAUSTED", `The disk quota for ${folder} has been exceeded`, {
+        reason: "DISK_FULL",
+      });
     case "EFBIG":
       return new MeshError("RESOURCE_EXHAUSTED", `The file is too large for the file system of ${folder}`);
     case "ENOTDIR":

@@ -4,6 +4,7 @@ import {
   type NodeId,
   passwordSchema,
   type Resource,
+  sha256Schema,
   timestampSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
@@ -71,6 +72,8 @@ export interface ResourceDeclaration<
   readonly spec: Spec;
   /** Reads a stored spec, if that needs more tolerance than ignoring unknown fields at the top. */
   readonly stored?: z.ZodObject;
+  /** A field of the spec that nobody can read back. A save that leaves it out keeps it, and null removes it if its schema allows that. */
+  readonly secret?: keyof Spec["shape"] & string;
   /** What users read. By default, the spec. */
   readonly shown?: Shown;
   /** The fields that identify one, by default `name`. A setting that the mesh has only once has none. */
@@ -137,6 +140,8 @@ export interface ResourceKind<Spec extends object = object, Shown = unknown> {
   readonly noun: string;
   readonly spec: z.ZodObject & z.ZodType<Spec>;
   readonly stored?: z.ZodObject | undefined;
+  /** The name of the secret field. A stored spec has `secretDigest` in its place. */
+  readonly secret?: string | undefined;
   readonly shown: z.ZodType<Shown>;
   readonly key: readonly string[];
   readonly limit: number;
@@ -182,20 +187,27 @@ export function defineResource<
     readonly needsPassword?: NeedsPassword;
   },
 ): DefinedResource<Kind, Spec, Shown, Key, Verb, { names: Names; needsPassword: NeedsPassword }> {
-  const { details, kind, page = kind, spec, verbs = VERBS } = declaration;
+  const { details, kind, page = kind, secret, spec, verbs = VERBS } = declaration;
   const key: readonly string[] = declaration.key ?? ["name"];
-  const shown = declaration.shown ?? z.object(spec.shape);
+  const shown = declaration.shown ?? z.object(withoutField(spec.shape, secret));
   const rights = { ...defaultRights(kind, key), ...declaration.rights };
   const standard = standardDefinitions({ ...declaration, key, rights, shown });
   const procedures = verbs.map((verb) => {
     const { http, ...definition } = standard[verb]();
-    const changed = { ...definition, ...details?.[verb], http: { ...http, ...details?.[verb]?.http } };
+    const hidden = secret !== undefined && verb === "set" && { idempotency: "none" as const };
+    const changed = {
+      ...definition,
+      ...hidden,
+      ...details?.[verb],
+      http: { ...http, ...details?.[verb]?.http },
+    };
     return [verb, procedure({ ...changed, name: declaration.names?.[verb] ?? `${kind}.${verb}` })];
   });
   const nameOf = (fields: object): string =>
     key.length === 0 ? kind : key.map((field) => String(Reflect.get(fields, field))).join("/");
   const defined = {
     ...declaration,
+    ...(secret !== undefined && { stored: withSecretDigest(declaration.stored ?? spec, secret) }),
     key,
     page,
     rights,
@@ -204,6 +216,14 @@ export function defineResource<
     procedures: Object.fromEntries(procedures),
   };
   return defined as never;
+}
+
+function withoutField(shape: z.ZodRawShape, field: string | undefined): z.ZodRawShape {
+  return Object.fromEntries(Object.entries(shape).filter(([each]) => each !== field));
+}
+
+function withSecretDigest({ shape }: z.ZodObject, secret: string): z.ZodObject {
+  return z.object({ ...withoutField(shape, secret), secretDigest: sha256Schema.nullish() });
 }
 
 function defaultRights(resource: Resource, [field, ...more]: readonly string[]): ResourceRights {

@@ -15,9 +15,10 @@ function restoreRequest<Spec extends object>({ kind }: Store<Spec>) {
     name: `${kind.kind}.restore-saved`,
     summary: `Restore a ${kind.noun} from a backup`,
     input: z.object({
-      ...(kind.stored ?? kind.spec).shape,
+      ...savedShapeOf(kind),
       ...(kind.needsPassword && { password: passwordSchema }),
     }),
+    ...(kind.secret !== undefined && { idempotency: "none" as const }),
     output: z.null(),
     right: kind.rights.save,
   });
@@ -35,6 +36,7 @@ export function backupOf<Spec extends object>(
     name: kind,
     description: key.length === 0 ? `The ${noun}` : `${capitalized(noun)}s`,
     ...(needsPassword && { needsPassword }),
+    ...(store.secret && { secrets: store.secret.inBackups() }),
     schema: z.lazy(() => savedSchema(store)),
     summarize({ resources }, name) {
       const spec = resources.find((each) => nameOf(each) === name);
@@ -73,17 +75,25 @@ export function backupOf<Spec extends object>(
   };
 
   function differenceOf(name: string, saved: Spec, restore: PartRestoreRequest): Difference | undefined {
-    const spec = store.behaviour.restorable?.(saved, restore) ?? saved;
+    const adapted = store.behaviour.restorable?.(saved, restore) ?? saved;
     const current =
-      store.find(store.kind.nameOf(typeof spec === "string" ? saved : spec))?.spec ??
-      store.behaviour.fallback?.();
-    if ([saved, spec].some((each) => isDeepStrictEqual(each, current))) return undefined;
+      store.find(nameOf(typeof adapted === "string" ? saved : adapted))?.spec ?? store.behaviour.fallback?.();
     const change = describe?.(saved) ?? (current === undefined ? "Add it again" : "Undo its changes");
-    if (typeof spec === "string") return { name, change, problem: spec };
+    if (typeof adapted === "string")
+      return isDeepStrictEqual(saved, current) ? undefined : { name, change, problem: adapted };
+    const { secret } = store;
+    const filled = secret ? secret.fromBackup(adapted, current, restore.secrets) : { spec: adapted };
+    if (filled === undefined)
+      return { name, change, problem: `The backup does not contain its secret. Add the ${noun} again` };
+    if ([secret ? undefined : saved, filled.spec].some((each) => each && isDeepStrictEqual(each, current)))
+      return undefined;
+    const lacksSecret = "isMissing" in filled && filled.isMissing;
+    const spec = lacksSecret ? secret?.conceal(filled.spec) : filled.spec;
+    const lost = isDeepStrictEqual(saved, adapted) ? undefined : ", without what no longer exists";
     return {
       name,
       change,
-      caveat: isDeepStrictEqual(saved, spec) ? undefined : ", without what no longer exists",
+      caveat: lacksSecret ? ", without its secret, which this backup does not contain. Enter it again" : lost,
       validate: () => void passwordFrom(store, restore),
       apply: async () =>
         restore.calls.call(
@@ -100,9 +110,14 @@ export function backupOf<Spec extends object>(
   return { part, procedure: withDryRun(save) };
 }
 
+/** With the secret field, which a restore passes on, and which backups of earlier releases may have. */
+function savedShapeOf({ secret, spec, stored = spec }: Store<object>["kind"]): z.ZodRawShape {
+  return secret === undefined ? stored.shape : { ...stored.shape, [secret]: spec.shape[secret] };
+}
+
 function savedSchema<Spec extends object>({ behaviour, kind }: Store<Spec>): z.ZodType<Saved<Spec>> {
   const current = z.object({
-    resources: z.array(z.object((kind.stored ?? kind.spec).shape)),
+    resources: z.array(z.object(savedShapeOf(kind))),
     nodeNames: z.record(z.string(), z.string()).default({}),
   });
   const translated = (saved: unknown): unknown =>

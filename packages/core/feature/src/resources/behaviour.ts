@@ -2,7 +2,9 @@
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { BackupPart, PartRestoreRequest } from "../backup.ts";
 import type { FeatureContext } from "../index.ts";
+import type { Candidate, KeptSecret, Placement, SecretsContext } from "../secrets/index.ts";
 import type { RequiredRights } from "../signatures.ts";
+import type { StateMap } from "../state/index.ts";
 import type { FormerSource } from "./edit.ts";
 
 export type ResourceContext = Pick<
@@ -79,6 +81,19 @@ export interface BackupOptions<Spec> extends Partial<BackupPart<Saved<Spec>>> {
   isSkipped?(this: void, request: PartRestoreRequest): boolean;
 }
 
+/** For a kind whose declaration has a `secret`. */
+export interface SecretOptions<Spec> {
+  readonly context: SecretsContext;
+  /** A sealed state file in `secretsFormat`. */
+  readonly file: StateMap<KeptSecret>;
+  /** By default, any three nodes hold it. */
+  placementOf?(spec: Spec): Placement;
+  /** Places a secret that no edit names, which is erased otherwise. */
+  placementOfOthers?(secret: Candidate): Placement | undefined;
+  /** What a trial restore saves in its place, if a plain word will not do. */
+  placeholder?(spec: Spec): unknown;
+}
+
 /** How earlier releases stored a kind. It belongs in the feature's `migrations` folder. */
 export interface Formerly {
   readonly sources: readonly FormerSource[];
@@ -90,6 +105,8 @@ export interface Formerly {
   readonly ownCopy?: () => readonly object[];
   /** Translates the kind's part of an older backup into a `Saved`, which is then validated. */
   readonly backup?: (saved: unknown) => unknown;
+  /** Reads the JSON of an old secret: the field's value, and the text whose SHA-256 the record has. */
+  readonly secret?: (json: unknown) => { readonly text: string; readonly value: unknown } | undefined;
 }
 
 /** A kind needs none of these. */
@@ -128,6 +145,7 @@ export interface Behaviour<Spec, Shown = Spec> {
   displayNameOf?(name: string): string;
   /** For the list of signed records: whether the feature asks `isUnderReview`, or obeys the limits of `unverified` edits. */
   readonly inReview?: "restricts" | "stops";
+  readonly secret?: SecretOptions<Spec>;
   readonly parts?: Parts;
   /**
    * For a kind whose resources exist without an edit, as nodes do: the spec that their parts have until they are edited.

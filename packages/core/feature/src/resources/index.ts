@@ -1,5 +1,6 @@
 export type { Behaviour, Change, Formerly, ResourceContext, Saved, Stored } from "./behaviour.ts";
 export { historyOf, type Revision, undo } from "./history.ts";
 export { EditDatabase, type OwnEdits } from "./own-edits.ts";
+export { type SecretField, secretDigestOf } from "./secret-field.ts";
 export { ResourceStore, type Update } from "./store.ts";
 export { withResources } from "./with-resources.ts";

@@ -9,6 +9,7 @@ import { refusalOf } from "../signing.ts";
 import type { Behaviour, ResourceContext, Stored } from "./behaviour.ts";
 import { type Edit, type EditRecord, MAIN, winnerFirst } from "./edit.ts";
 import { type Draft, EditLog } from "./edit-log.ts";
+import { SecretField } from "./secret-field.ts";
 import { type Contents, SpecFormat, winningContents } from "./spec-format.ts";
 
 /** Computes the next spec from the present one. Undefined stands for a resource that does not exist. */
@@ -30,6 +31,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   readonly kind: ResourceKind<Spec, Shown>;
   readonly behaviour: Behaviour<Spec, Shown>;
   readonly log: EditLog;
+  /** Set if the kind has a secret field. */
+  readonly secret: SecretField<Spec> | undefined;
   readonly #format: SpecFormat<Spec>;
   /** With ids in their references. */
   readonly #byId = new Map<string, Stored<Spec>>();
@@ -63,6 +66,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       onOverruled: behaviour.onOverruled,
       exists: behaviour.initial && ((id) => behaviour.initial?.(id) !== undefined),
     });
+    this.secret = behaviour.secret && new SecretField(this, behaviour.secret);
     for (const { field, to } of behaviour.references ?? []) {
       to.addReferrer((id) =>
         [...this.#byId.values()]
@@ -126,11 +130,13 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       const stored = this.behaviour.initial ? this.#read(id) : this.#byId.get(id);
       const before = stored && !this.#isGone(stored) ? this.#inForce(stored).spec : undefined;
       const wanted = (await update(before)) ?? this.behaviour.initial?.(id);
-      const after = await this.#checked({ id, name, before }, wanted, call);
+      const checked = await this.#checked({ id, name, before }, wanted, call);
+      const after = checked && (this.secret?.seal(id, before, checked) ?? checked);
       const drafts = await this.#draftsFor(id, { before, after }, options);
       const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
+      const commit = () => this.log.commit(resource, drafts, call);
       if (drafts.length === 0) endDryRun(call);
-      else await this.log.commit(resource, drafts, call);
+      else await (this.secret?.save(after, call, commit) ?? commit());
       call.tell?.({ revision: this.revisionOf(resource.name) });
       const revision = this.latestOf(id)?.revision ?? 0;
       if (drafts.length > 0)
@@ -178,8 +184,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   }
 
   async show(resource: Stored<Spec>, requester: Requester): Promise<Shown | undefined> {
-    const { behaviour } = this;
-    return behaviour.show ? behaviour.show(resource, requester) : (resource.spec as unknown as Shown);
+    if (this.behaviour.show) return this.behaviour.show(resource, requester);
+    return (this.secret?.conceal(resource.spec) ?? resource.spec) as unknown as Shown;
   }
 
   /** The specs of edits that have lost a conflict, or are unverified. They may only take rights away. */
@@ -379,7 +385,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     const spec = this.#format.join(this.#overInitial(id, winningContents(parts)));
     const [main, latest] = [parts.get(MAIN)?.[0] ?? unedited, this.latestOf(id) ?? unedited];
     if (spec === undefined || main === undefined || latest === undefined) return undefined;
-    const digests = [...new Set([main.digest, ...parts.values().map(([winner]) => winner?.digest)])].sort();
+    const digests = [
+      ...new Set([main.digest, ...[...parts.values()].map(([winner]) => winner?.digest)]),
+    ].sort();
     const revisionId = (digests.length === 1 ? main.digest : hash("sha256", digests.join())).slice(0, 16);
     const { changedAt, changedBy, revision } = latest;
     return {

@@ -33,6 +33,7 @@ export function withResources<Own extends object>(
       ...(own.procedures ?? []),
     ],
     storageServices: [...stores.map(({ log }) => log), ...(own.storageServices ?? [])],
+    services: [...stores.flatMap(({ secret }) => secret?.secrets ?? []), ...(own.services ?? [])],
     backupParts: [...backups.map(({ part }) => part as BackupPart), ...(own.backupParts ?? [])],
     signedRecords: [
       ...stores.map((store) => ({ kind: store.recordKind, list: () => signedRecordsOf(store) })),

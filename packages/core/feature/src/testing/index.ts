@@ -1,9 +1,9 @@
 export { ForgedEdits } from "./forged-edits.ts";
 export { MemoryEdits } from "./memory-edits.ts";
 export { MemoryDisk, memoryState } from "./memory-state.ts";
-export { applyAll, type RequestOverrides, restoreRequest, savedBy } from "./recovery.ts";
+export { applyAll, heldBy, type RequestOverrides, restoreRequest, savedBy } from "./recovery.ts";
 export { refusal } from "./refusal.ts";
-export { type StateSample, type StateSamples, stateSample } from "./state-samples.ts";
+export { type StateSample, type StateSamples, secretsSample, stateSample } from "./state-samples.ts";
 export { TEST_PASSWORD } from "./test-machine.ts";
 export { type CallOptions, type NodeOptions, TestMesh, type TestMeshOptions } from "./test-mesh.ts";
 export type { TestNode } from "./test-node.ts";

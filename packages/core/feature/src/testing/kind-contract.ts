@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { Feature } from "../index.ts";
 import { historyOf, undo } from "../resources/history.ts";
 import type { AnyStore } from "../resources/with-resources.ts";
-import { applyAll, restoreRequest, savedBy } from "./recovery.ts";
+import { applyAll, heldBy, restoreRequest, savedBy } from "./recovery.ts";
 import { TEST_PASSWORD } from "./test-machine.ts";
 import type { TestMesh } from "./test-mesh.ts";
 
@@ -19,7 +19,7 @@ export interface KindUnderTest<Spec> {
       readonly dispatcher: Parameters<typeof restoreRequest>[0]["calls"];
     };
   };
-  /** Three versions of one resource, as they are stored. */
+  /** Three versions of one resource, as they are stored. They have the same secret, if the kind has one. */
   readonly specs: readonly [Spec, Spec, Spec];
 }
 
@@ -54,7 +54,10 @@ export function describeKind<Spec extends object>(
       storeAt,
       run,
       save,
-      read: (at: string) => storeAt(at).find(name)?.spec,
+      read(at: string) {
+        const [store, spec] = [storeAt(at), storeAt(at).find(name)?.spec];
+        return spec && store.secret ? { ...store.secret.reveal(spec), secretDigest: undefined } : spec;
+      },
     };
   }
 
@@ -74,7 +77,10 @@ export function describeKind<Spec extends object>(
       await run(undo(storeAt("b"), { name }, mesh.caller({ at: "b" })));
       expect(read("a")).toEqual(specs[1]);
       const history = await run(historyOf(storeAt("a"), name, mesh.caller({ at: "a" })));
-      expect(history.map(({ spec }) => spec)).toEqual([specs[1], specs[2], specs[1], specs[0]]);
+      const visible = (spec: object | null) => (spec && storeAt("a").secret?.conceal(spec)) ?? spec;
+      expect(history.map(({ spec }) => visible(spec))).toEqual(
+        [specs[1], specs[2], specs[1], specs[0]].map(visible),
+      );
     });
 
     it(`lists the losing edit of a ${kind.noun} after a split, and restores it`, async () => {
@@ -100,12 +106,14 @@ export function describeKind<Spec extends object>(
       const part = featureAt("a").backupParts?.find((each) => each.name === partName);
       await save("a", specs[0]);
       const saved = part && (await savedBy(part));
+      const secrets = part && (await heldBy(part));
       await save("a", undefined);
       expect(read("b")).toBeUndefined();
       const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) });
       const comparison = await part?.compare?.(saved, {
         ...request,
         password: TEST_PASSWORD,
+        secrets,
         successorOf: (node) => node,
       });
       await run(applyAll(comparison?.differences ?? []));

@@ -1,4 +1,5 @@
 import type { ManagedKeyOf } from "@pi-controller/schema";
+import { secretsFormat } from "../secrets/index.ts";
 import type { StateFormat, StateHandle } from "../state/index.ts";
 
 /** A state file's real format, with entries such as its feature writes. */
@@ -17,3 +18,9 @@ export function stateSample<Value>(
 ): StateSample {
   return { format: format as unknown as StateSample["format"], values };
 }
+
+/** For a feature's file of secrets. */
+export const secretsSample = stateSample(secretsFormat, [
+  { text: '["c2FsdA==","hunter2"]' },
+  { text: '["cGVwcGVy","correct horse"]', note: { id: 1 } },
+]);

@@ -1,0 +1,168 @@
+import { mkdirSync, renameSync, rmdirSync } from "node:fs";
+import { join } from "node:path";
+import { defineManifest } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import { TestMesh } from "../testing/index.ts";
+import { digestOfSecret, type Placement, Secrets, secretsFormat } from "./index.ts";
+import { receiptsCollection } from "./receipts.ts";
+
+const manifest = defineManifest({
+  name: "keys",
+  stateFiles: {
+    keys: { name: "keys", backup: { part: "keys" }, whenFull: "refuse", isSealed: true, ifLost: "" },
+  },
+  vaultSubject: "keys",
+});
+const text = `hunter2 ${"salt".repeat(20)}`;
+const digest = digestOfSecret(text);
+const receipts = receiptsCollection("keys");
+const HOUR_MS = 3_600_000;
+
+async function start(names: string) {
+  /** Stands for the signed record, which the nodes in `unaware` lack. */
+  const record: { placement?: Placement | undefined; unaware: string } = { unaware: "" };
+  const mesh = new TestMesh({
+    manifests: [manifest],
+    features(context, { node }) {
+      const secrets = new Secrets(context, {
+        name: "keys",
+        file: context.state.open("keys", secretsFormat),
+        placementOf: () => (record.unaware.includes(node.name) ? undefined : record.placement),
+        mayFetch: async (_node, _secret, reason) => reason === "good",
+      });
+      return { keys: { secrets, services: [secrets] } };
+    },
+  });
+  await mesh.add(...names);
+  const at = (name: string) => mesh.peer(name).features.keys.secrets;
+  async function wait(delayMs = 60_000): Promise<void> {
+    await mesh.clock.advance(delayMs);
+    await mesh.clock.advance(60_000);
+  }
+  return {
+    ...{ at, mesh, record, wait },
+    add: (placement: Placement = {}) =>
+      mesh.run(at("a").add({ text }, async () => void (record.placement = placement))),
+    holders: () =>
+      mesh.peers.flatMap(({ node }) => (at(node.name).get(digest) === undefined ? [] : node.name)).join(""),
+  };
+}
+
+it("has no timer and no record on a node without secrets", async () => {
+  const { mesh, wait } = await start("a");
+  await wait();
+  expect([mesh.clock.pendingTimers, mesh.node("a").documents.own.collection(receipts).all()]).toEqual([
+    0,
+    [],
+  ]);
+});
+
+it("has a secret on three nodes once it is added", async () => {
+  const { add, holders } = await start("abcde");
+  await add();
+  expect(holders()).toHaveLength(3);
+});
+
+it("gives a secret to a recipient that was off", async () => {
+  const { add, holders, mesh, wait } = await start("abc");
+  mesh.crash("c");
+  await add({ recipients: [mesh.node("c").id], copies: 0 });
+  expect(holders()).toBe("a");
+  await mesh.start("c");
+  await wait();
+  expect(holders()).toBe("c");
+});
+
+it("moves no secret to a node that joins", async () => {
+  const { add, holders, mesh, wait } = await start("abc");
+  await add();
+  await mesh.add(..."defg");
+  await wait();
+  expect(holders()).toBe("abc");
+});
+
+it("replaces a holder that has left the mesh", async () => {
+  const { add, holders, mesh, wait } = await start("abc");
+  await add();
+  await mesh.add("d");
+  await mesh.remove("a");
+  await wait();
+  expect(holders()).toBe("bcd");
+});
+
+it("has a fourth holder only while one has been down for six hours", async () => {
+  const { add, holders, mesh, wait } = await start("abcde");
+  await add();
+  mesh.crash("a");
+  await wait(5 * HOUR_MS);
+  expect(holders()).toHaveLength(2);
+  await wait(HOUR_MS);
+  expect(holders()).toHaveLength(3);
+  await mesh.start("a");
+  await wait();
+  expect(holders()).toHaveLength(3);
+});
+
+it("stores an offered secret only once a record names it", async () => {
+  const { add, holders, record, wait } = await start("ab");
+  record.unaware = "b";
+  await add();
+  await wait();
+  expect(holders()).toBe("a");
+  record.unaware = "";
+  await wait();
+  expect(holders()).toBe("ab");
+});
+
+it("erases a secret that no record names, but only after catching up", async () => {
+  const { add, holders, mesh, record, wait } = await start("a");
+  await add();
+  record.placement = undefined;
+  await mesh.restart("a", { catchUpMs: 10_000 });
+  await mesh.clock.advance(5_000);
+  expect(holders()).toBe("a");
+  await wait();
+  expect(holders()).toBe("");
+});
+
+it("erases a new secret whose record could not be saved", async () => {
+  const { at, holders, mesh, wait } = await start("a");
+  await expect(mesh.run(at("a").add({ text }, () => Promise.reject(new Error("Full"))))).rejects.toThrow();
+  await wait();
+  expect(holders()).toBe("");
+});
+
+it("ignores copied receipts", async () => {
+  const { add, at, holders, mesh, wait } = await start("abc");
+  await add();
+  await mesh.add(..."xyz");
+  const receipt = mesh.node("a").documents.own.collection(receipts).get(digest) ?? expect.unreachable();
+  for (const name of "xyz") {
+    await mesh.run(at(name).stop());
+    await mesh.node(name).documents.own.collection(receipts).put(digest, receipt);
+  }
+  await wait();
+  expect([holders(), at("a").holdersOf(digest).length]).toEqual(["abc", 3]);
+});
+
+it("hands a secret to another node only for a reason that the feature accepts", async () => {
+  const { add, at, mesh } = await start("ab");
+  await add({ copies: 1 });
+  const fetch = (reason: string) => mesh.run(at("b").fetch(digest, [mesh.node("a").id], () => reason));
+  await expect(fetch("bad")).rejects.toThrow("a: Could not confirm");
+  expect(await fetch("good")).toEqual({ text });
+});
+
+it("keeps a secret through a read error of its file", async () => {
+  const { add, at, holders, mesh, wait } = await start("a");
+  await add();
+  const path = join(mesh.node("a").directory, "keys");
+  renameSync(path, `${path}.away`);
+  mkdirSync(path);
+  await mesh.restart("a");
+  await expect(mesh.run(at("a").forBackups.held())).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  rmdirSync(path);
+  renameSync(`${path}.away`, path);
+  await wait();
+  expect(holders()).toBe("a");
+});

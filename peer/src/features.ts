@@ -13,7 +13,6 @@ import { createMeshFeatures, type MeshFeatures, placeOf } from "./wiring/mesh.ts
 import { createApps, createJobs } from "./wiring/programs.ts";
 import { createSecurityFeatures } from "./wiring/security.ts";
 import { inStartOrder, START_ORDER } from "./wiring/start-order.ts";
-import { signingLabels } from "./wiring/templates.ts";
 
 /** Starts nothing. */
 export function createFeatures(member: Member): FeatureSet<MemberPorts> {
@@ -37,6 +36,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   const backups: BackupsFeature = createBackups(member, context, {
     pins,
     clusterToBackUp: clusters.clusterToBackUp,
+    makeWayFor: (node, naming, call) => mesh.nodes.names.makeWayFor(node, naming, call),
     parts: () => features().flatMap(({ backupParts = [] }) => backupParts),
     signedRecords: () => features().flatMap(({ signedRecords = [] }) => signedRecords),
   });
@@ -46,7 +46,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     clusters,
     pins,
     terminals: jobs.terminals,
-    labels: () => home.templates.labels.load(),
+    labels: async () => mesh.nodes.names,
     isTakingOver: (): boolean => security.replacement.isTakingOver(),
   });
   const machine: MachineFeatures = createMachineFeatures(member, context, {
@@ -64,7 +64,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     power: machine.power,
     prepareRename: (node, call) => home.devices.prepareNodeRename(node, call),
   });
-  const security = createSecurityFeatures(member, context, { apps, features, pins });
+  const security = createSecurityFeatures(member, context, { apps, features, names: mesh.nodes.names, pins });
   const home: HomeFeatures = createHomeFeatures(member, context, {
     jobs,
     pins: pins.local,
@@ -73,7 +73,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     takeDown: machine.power.runForRule,
     isBeingReplaced: security.replacement.isBeingReplaced,
     isTakingOver: security.replacement.isTakingOver,
-    otherLabelKeys: apps.labelKeys,
+    labels: mesh.nodes.names,
   });
   return {
     files: {
@@ -94,9 +94,6 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     ...mesh,
     ...security,
     ...home,
-    signedLabels: home.templates.labels,
-    nodes: signingLabels(mesh.nodes, member, home.templates),
-    security: signingLabels(security.security, member, home.templates),
   };
 }
 

@@ -146,7 +146,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       await send("PATCH", `nodes/${homeId}`, { labels: { room: "kitchen" } });
     },
     whenLapsed: persists,
-    backup: { part: "node-templates" },
+    backup: { part: "nodes" },
   },
   tablet: {
     async make({ send }) {

@@ -289,13 +289,13 @@ function meshNodesOf({ network, trust }: Dependencies, { membership, roster }: M
 
 function createRegistration(
   { apiUrls, board, component, network, trust }: Dependencies,
-  { documents, events }: MeshState,
+  { directory, documents, events }: MeshState,
   { bootEpoch, cardLabels, keysInTpm = false, name, version }: MemberCoreOptions,
 ): Service {
   // Its sponsor adds the token's too, but this node's own entry can replace the sponsor's.
   const firstLabels = async () => ({ ...(await cardLabels?.()), ...trust.view.tokenLabelsOf(network.self) });
   return selfRegistration(
-    { ...component("roster"), network, documents, events: events.of(manifests.roster), board },
+    { ...component("roster"), network, directory, documents, events: events.of(manifests.roster), board },
     {
       name,
       firstLabels,

@@ -1,9 +1,8 @@
 import type { MeshContext } from "@pi-controller/feature";
 import type { Operations } from "@pi-controller/operations";
 import type { MeshNodes, Procedures, UserEvidence } from "@pi-controller/procedures";
-import { announcementsCollection, boardsCollection, nodesCollection } from "@pi-controller/roster";
+import { announcementsCollection, boardsCollection } from "@pi-controller/roster";
 import { ulidFactory } from "@pi-controller/runtime";
-import { siteOf } from "@pi-controller/schema";
 import type { FeatureManifest } from "../config/feature-manifest.ts";
 import type { CorePorts } from "./feature-ports.ts";
 import type { MeshState, MeshStateComponents } from "./mesh-state.ts";
@@ -41,7 +40,7 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
     membership: meshNodes,
     roster: components.nodes,
     boardOf: (node) => documents.node(node).collection(boardsCollection).get(node)?.board,
-    siteOf: (node) => siteOf(documents.mesh.collection(nodesCollection).get(node)),
+    siteOf: (node) => components.nodes.siteOf(node),
     apiUrlsOf: (node) => documents.mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [],
     documents,
     documentSync: documents,

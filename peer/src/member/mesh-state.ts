@@ -18,9 +18,10 @@ import {
   createRoster,
   type MembersPort,
   type MeshWatch,
+  NodeDirectory,
   type NodesComponents,
   type NodeUseCases,
-  nodesCollection,
+  type OwnEntryFile,
   type Roster,
 } from "@pi-controller/roster";
 import type { Service } from "@pi-controller/runtime";
@@ -66,6 +67,7 @@ export interface MeshStateComponents
   readonly clockMachine: ClockMachine;
   readonly documentStore: Store;
   readonly eventLog: EventLog;
+  readonly ownEntryFile?: OwnEntryFile;
 }
 
 export interface MeshStateOptions {
@@ -89,6 +91,7 @@ export interface MeshStateOptions {
 interface Replication {
   readonly membership: Membership;
   readonly documents: Documents;
+  readonly directory: NodeDirectory;
   readonly replicator: TrustReplicator;
   readonly news: TrustNews;
   readonly events: Events;
@@ -118,11 +121,11 @@ export function createMeshState(
   const { bootEpoch, name, startedAtMs, version } = options;
   const { self } = network;
   const replication = createReplication(components, options, (peer) => connector.isNeeded(peer));
-  const { documents, membership, metrics } = replication;
+  const { directory, documents, membership, metrics } = replication;
   const events = replication.events.of(manifests.roster);
   const members = membersOf(trust);
   const roster = createRoster(
-    { ...component("roster"), documents, members, membership, addressBook, metrics },
+    { ...component("roster"), directory, documents, members, membership, addressBook, metrics },
     { self },
   );
   const { clock } = component("connector");
@@ -150,6 +153,7 @@ export function createMeshState(
       ...component("roster"),
       network,
       addressBook,
+      directory,
       discovery,
       documents,
       members,
@@ -200,7 +204,7 @@ function createReplication(
   isNeeded: (peer: NodeId) => boolean,
 ): Replication {
   const { component, gater, gossip, network, signer, trust } = components;
-  const siteOfNode = (id: NodeId): string => siteOf(documents.mesh.collection(nodesCollection).get(id));
+  const siteOfNode = (id: NodeId): string => siteOf(directory.get(id));
   const membership = new Membership(
     {
       ...component("membership"),
@@ -227,6 +231,11 @@ function createReplication(
     },
     { recover },
   );
+  const directory = new NodeDirectory({
+    ...component("roster"),
+    documents,
+    ownEntryFile: components.ownEntryFile,
+  });
   const document = documents.mesh;
   const replicator = new TrustReplicator({
     ...component("trust"),
@@ -242,7 +251,7 @@ function createReplication(
     historyPoints: metricsHistoryPoints,
     membersAtStart: trust.view.members.size,
   });
-  return { membership, documents, replicator, news, ...events, metrics };
+  return { membership, directory, documents, replicator, news, ...events, metrics };
 }
 
 function createEvents(

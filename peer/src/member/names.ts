@@ -1,6 +1,5 @@
-import type { Documents } from "@pi-controller/document";
 import { machineNamesWatch } from "@pi-controller/hardware/names";
-import { nodesCollection, type Roster } from "@pi-controller/roster";
+import type { NodeUseCases, Roster } from "@pi-controller/roster";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type NodeNames, namesOfNode } from "@pi-controller/trust";
@@ -11,7 +10,7 @@ import type { SecurityPorts } from "./feature-ports.ts";
 
 export interface MemberNamesComponents {
   readonly component: Component;
-  readonly documents: Pick<Documents, "mesh">;
+  readonly nodes: Pick<NodeUseCases, "observe">;
   readonly roster: Pick<Roster, "nameOf">;
   /** Called only after the member is assembled. */
   readonly featurePorts: () => Pick<SecurityPorts, "reservedHostNames" | "sharedAddresses">;
@@ -36,7 +35,7 @@ export function createMemberNames(
   components: MemberNamesComponents,
   self: NodeId,
 ): MemberNames {
-  const { component, documents, featurePorts, roster } = components;
+  const { component, featurePorts, nodes, roster } = components;
   const watch = machineNamesWatch(component("network"));
   const reachable = () => reachableNames(config, watch.current());
   const sharedAddresses = () => featurePorts().sharedAddresses();
@@ -57,10 +56,7 @@ export function createMemberNames(
     },
     observe(listener) {
       const subscriptions = new Subscriptions();
-      subscriptions.add(
-        watch.observe(listener),
-        documents.mesh.collection(nodesCollection).observe(listener),
-      );
+      subscriptions.add(watch.observe(listener), nodes.observe(listener));
       return () => subscriptions.end();
     },
   };

@@ -12,7 +12,7 @@ import { localAccess, loginActions } from "@pi-controller/hosts";
 import { helperClient } from "@pi-controller/hosts/helper";
 import type { Network } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
-import { announcementsCollection, nodesCollection } from "@pi-controller/roster";
+import { announcementsCollection } from "@pi-controller/roster";
 import { SerialQueue, type Service } from "@pi-controller/runtime";
 import {
   type CertificateNeed,
@@ -21,7 +21,6 @@ import {
   MESH_HOST_NAME,
   type MoveTicket,
   type NodeId,
-  siteOf,
 } from "@pi-controller/schema";
 import {
   type ActingUser,
@@ -250,9 +249,9 @@ function createCertifier(
   return { certifier, certifyListed, signCertificates };
 }
 
-function placesOf({ documents: { mesh } }: MemberSecurityComponents, names: MemberNames): NodePlaces {
+function placesOf({ documents: { mesh }, nodes }: MemberSecurityComponents, names: MemberNames): NodePlaces {
   return {
-    siteOf: (node) => siteOf(mesh.collection(nodesCollection).get(node)),
+    siteOf: (node) => nodes.siteOf(node),
     addressesOf: (node) =>
       (mesh.collection(announcementsCollection).get(node)?.apiUrls ?? [])
         .flatMap((url) => URL.parse(url)?.hostname ?? [])

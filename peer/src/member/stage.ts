@@ -1,9 +1,10 @@
 import { Gateway } from "@pi-controller/access";
 import type { Succession } from "@pi-controller/backups";
-import { StateStore } from "@pi-controller/feature/state";
+import { StateStore, stateValue } from "@pi-controller/feature/state";
 import { overloadSampler } from "@pi-controller/hardware";
 import type { Api } from "@pi-controller/http";
 import type { IdentityCheck } from "@pi-controller/identity";
+import { entrySchema } from "@pi-controller/roster";
 import { type Service, startAll, stopAll } from "@pi-controller/runtime";
 import { type TrustStore, wipeEnrolmentSecrets } from "@pi-controller/trust";
 import type { Config } from "../config/config.ts";
@@ -271,6 +272,7 @@ export class MemberStage implements Stage {
         clockMachine: this.#node.clockMachine,
         board: this.#hardware.board,
         card: this.#hardware.card,
+        ownEntryFile: this.#state.of(ownState).open("ownEntry", stateValue(entrySchema)),
         security: (parts) => this.#createSecurity(parts),
         features: (parts) => this.#createFeatures(parts),
         isPending: (address) => isPendingAt(address, component("network")),

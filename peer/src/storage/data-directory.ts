@@ -57,6 +57,13 @@ export const ownState = {
       ifLost: "the node has to confirm its time again",
       whenFull: "refuse",
     },
+    /** This node's first name and labels, which other members must not change. */
+    ownEntry: {
+      name: "own-entry.json",
+      backup: { part: "nodes" },
+      ifLost: "the node's first name and labels are read from the mesh's shared data again",
+      whenFull: "spill",
+    },
     /** The statements that the trust database has refused, until it accepts them. */
     unsavedStatements: {
       name: "unsaved-statements",

@@ -18,7 +18,7 @@ import { productVersion } from "../version.ts";
 export function createBackups(
   member: Member,
   context: ContextFactory,
-  ports: Pick<BackupsPorts, "clusterToBackUp" | "parts" | "pins" | "signedRecords">,
+  ports: Pick<BackupsPorts, "clusterToBackUp" | "makeWayFor" | "parts" | "pins" | "signedRecords">,
 ): BackupsFeature {
   const { component, documents, security, signer, trust } = member;
   const backups = context(manifests.backups);

@@ -19,7 +19,7 @@ import {
 import { createRule, updateRule } from "@pi-controller/rules/contract";
 import type { Access } from "@pi-controller/schema";
 import { sensorsFeature } from "@pi-controller/sensors";
-import type { TemplatesFeature } from "@pi-controller/templates";
+import type { TemplatesFeature, TemplatesPorts } from "@pi-controller/templates";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
 import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
 import { mqttPorts } from "../member/mqtt-ports.ts";
@@ -40,7 +40,7 @@ export interface HomePorts {
   readonly takeDown: NonNullable<RulesPorts["power"]>["run"];
   readonly isBeingReplaced: (node: string) => boolean;
   readonly isTakingOver: () => boolean;
-  readonly otherLabelKeys: () => readonly string[];
+  readonly labels: TemplatesPorts["labels"];
 }
 
 export interface HomeFeatures {
@@ -59,7 +59,7 @@ export interface HomeFeatures {
 export function createHomeFeatures(
   member: Member,
   context: ContextFactory,
-  { downtimeOf, findings, isBeingReplaced, isTakingOver, otherLabelKeys, pins, jobs, takeDown }: HomePorts,
+  { downtimeOf, findings, isBeingReplaced, isTakingOver, labels, pins, jobs, takeDown }: HomePorts,
 ): HomeFeatures {
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const views: ViewsFeature = viewsFeature(context(manifests.views), {
@@ -131,7 +131,7 @@ export function createHomeFeatures(
     endGrants: endGrantsOf,
   };
   const rules: RulesFeature = rulesFeature(rulesContext, portsOfRules);
-  const needs = { devices, isTakingOver, otherLabelKeys, rules };
+  const needs = { devices, isTakingOver, labels, rules };
   const templates: TemplatesFeature = createTemplates(member, context, needs);
   const mqttContext = context(manifests.mqtt);
   const portsOfMqtt = { alarms: rules.alarms, devices: devices.directory, isBeingReplaced };

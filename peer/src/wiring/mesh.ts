@@ -8,8 +8,9 @@ import {
   clockFeature,
   type LocationFeature,
   locationFeature,
-  type NodeProceduresComponents,
+  type NodesFeature,
   nodesFeature,
+  type PrepareRename,
   type TimeZoneFeature,
   timeZoneFeature,
 } from "@pi-controller/nodes";
@@ -25,7 +26,7 @@ import { coreProblems } from "../problems/core-problems.ts";
 interface MeshNeeds {
   readonly locks: ReturnType<typeof locksFeature>;
   readonly power: PowerFeature;
-  readonly prepareRename: NonNullable<NodeProceduresComponents["prepareRename"]>;
+  readonly prepareRename: PrepareRename;
   /** Called only after the member is assembled. */
   readonly features: () => readonly Feature[];
   readonly featuresInUse: () => string[];
@@ -37,7 +38,7 @@ export interface MeshFeatures {
   readonly flags: Feature;
   readonly links: Feature;
   readonly location: LocationFeature;
-  readonly nodes: Feature;
+  readonly nodes: NodesFeature;
   readonly operations: Feature;
   readonly problems: ProblemsFeature;
   readonly timeZone: TimeZoneFeature;
@@ -102,10 +103,8 @@ function createNodes(
   member: Member,
   context: ContextFactory,
   { featuresInUse, power, prepareRename }: Pick<MeshNeeds, "featuresInUse" | "power" | "prepareRename">,
-): Feature {
-  return nodesFeature({
-    ...context(manifests.roster),
-    nodes: member.nodes,
+): NodesFeature {
+  return nodesFeature(context(manifests.roster), {
     events: member.eventLog,
     wear: member.wear,
     activityOf: power.activityOf,

@@ -17,7 +17,7 @@ import { defineCollection } from "@pi-controller/document/definitions";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { identityFeature } from "@pi-controller/identity";
-import type { ReplacementFeature } from "@pi-controller/nodes";
+import type { NodeNames, ReplacementFeature } from "@pi-controller/nodes";
 import type { PinsFeature } from "@pi-controller/pins";
 import type { Implementation } from "@pi-controller/procedures";
 import { provisioningFeature } from "@pi-controller/provisioning";
@@ -44,6 +44,7 @@ const formerDevices = defineCollection({
 
 interface SecurityNeeds {
   readonly apps: AppsFeature;
+  readonly names: NodeNames;
   readonly pins: PinsFeature;
   /** Called only after the member is assembled. */
   readonly features: () => readonly Feature[];
@@ -60,7 +61,7 @@ export interface SecurityFeatures {
 export function createSecurityFeatures(
   member: Member,
   context: ContextFactory,
-  { apps, features, pins }: SecurityNeeds,
+  { apps, features, names, pins }: SecurityNeeds,
 ): SecurityFeatures {
   const replacement = createReplacement(member, context, features);
   const signatures = createSignatures(member, context, features);
@@ -69,7 +70,7 @@ export function createSecurityFeatures(
     security: withOrphanedGrants(
       member,
       context,
-      createSecurity(member, context(manifests.signatures), { apps, signatures, replacement }),
+      createSecurity(member, context(manifests.signatures), { apps, names, signatures, replacement }),
     ),
     identity: createIdentity(member, context, pins),
     provisioning: createProvisioning(member, context, signatures),
@@ -82,10 +83,12 @@ function createSecurity(
   { clock, logger, nodes, ownEdits }: Pick<FeatureContext, "clock" | "logger" | "nodes" | "ownEdits">,
   {
     apps,
+    names,
     replacement,
     signatures,
   }: {
     readonly apps: AppsFeature;
+    readonly names: NodeNames;
     readonly signatures: SignaturesFeature;
     readonly replacement: ReplacementFeature;
   },
@@ -97,6 +100,12 @@ function createSecurity(
     clock,
     inventory: () => member.api().inventory(),
     recertify: apps.recertify,
+    nameNode: (node, chosen, call) =>
+      names
+        .confirm(node, chosen, call)
+        .catch((error: unknown) =>
+          logger.warn({ error, node }, "Could not sign a new node's name and labels"),
+        ),
     takeOver: takeoverBy(member, signatures),
   });
   const history = new AccessHistory({ logger, ownEdits, trust: member.trust });

@@ -71,7 +71,7 @@ function lossOf(world: World, counter: Counter, { core }: RunningPeer): string |
 }
 
 function* badRoster({ core }: RunningPeer, name: string, ids: readonly NodeId[]): Iterable<string> {
-  const nodes = core.documents.mesh.collection(nodesCollection).all();
+  const nodes = core.nodes.all();
   const names = new Set(nodes.map((node) => node.name));
   const known = new Set(nodes.map(({ id }) => id));
   for (const id of ids) if (!known.has(id)) yield `${id} is not in the roster of ${name}`;

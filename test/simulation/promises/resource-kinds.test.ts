@@ -38,10 +38,9 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
 
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
-  "It is in the resource store, and runs describeKind": ["service-offer"],
+  "It is in the resource store, and runs describeKind": ["node-label", "service-offer"],
   "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
-  "It only confirms the roster, whose winner is listed as unsigned if the two differ": ["node-label"],
   "It is only read from old data": ["device-deletion", "rule-withdrawal"],
   "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
   "It is an uploaded file, which nobody edits": ["image", "k3s-release", "upgrade-package"],

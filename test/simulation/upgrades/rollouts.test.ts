@@ -66,12 +66,16 @@ describe("an upgrade in batches", () => {
   it("changes only the nodes with a label, and refuses one that no node has", async () => {
     mesh = await UpgradeWorld.start(3, SEED);
     await expect(upgrade("2.0.0", { labels: "room=lab" })).rejects.toThrow("labels");
-    await machine(0).machine.peer?.core.nodes.update(
-      machine(2).machine.id,
-      { labels: { room: "lab" } },
-      undefined,
-      { correlationId: "c" },
+    const naming = { name: "lab", labels: { room: "lab" } };
+    const described = machine(2).machine.peer?.core.nodes.describeSelf(naming, { correlationId: "c" });
+    await mesh.until(
+      "it has the label",
+      () =>
+        machine(0)
+          .machine.peer?.core.nodes.all()
+          .some(({ name }) => name === "lab") === true,
     );
+    await described;
     await upgrade("2.0.0", { labels: "room=lab" });
     expect(majors()).toBe("112");
   });

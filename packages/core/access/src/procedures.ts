@@ -9,7 +9,7 @@ import {
   type Requester,
   withDryRun,
 } from "@pi-controller/procedures";
-import { type Access, type Inventory, MeshError } from "@pi-controller/schema";
+import { type Access, type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
 import type { UserKey } from "@pi-controller/trust";
 import type * as z from "zod";
 import type { MeshAuditComponents } from "./audit/mesh-audit.ts";
@@ -41,12 +41,35 @@ export interface SecurityProceduresComponents extends Pick<MeshAuditComponents, 
   readonly inventory: () => Inventory | Promise<Inventory>;
   /** Has features renew the CAs that they keep. Never rejects. @returns a message for each failure */
   readonly recertify?: (password: string, call: CallContext) => Promise<readonly string[]>;
+  /** Signs the name and labels that an admin chose for a new member. Never rejects: it keeps them as its first ones anyway. */
+  readonly nameNode?: (
+    node: NodeId,
+    chosen: Pick<Approval, "labels" | "name">,
+    call: CallContext,
+  ) => Promise<void>;
   /** Makes the caller the author of whatever depends on the access that ends. @throws MeshError if the removal must not follow */
   readonly takeOver?: (
     removal: contract.Removal & contract.Takeover,
     call: CallContext,
     caller: UserKey,
   ) => Promise<void>;
+}
+
+type Approval = Parameters<SecurityUseCases["enrolment"]["approve"]>[1];
+
+function approvalProcedures({ nameNode, security }: SecurityProceduresComponents): Implementation[] {
+  return [contract.approveNodeWithLogin, contract.approveNode].map((definition) =>
+    local<typeof definition.input, typeof definition.output>(
+      definition,
+      async ({ id, ...approval }, by, _requester, call) => {
+        const node = await security.enrolment.approve(id, approval, by);
+        const { labels, name } = approval;
+        // A name that was taken has got a suffix.
+        if ((name ?? labels) !== undefined) await nameNode?.(id, { labels, name: name && node.name }, call);
+        return node;
+      },
+    ),
+  );
 }
 
 /** Implements the procedures for users, logins, certificates, enrolment and the audit log. */
@@ -99,8 +122,7 @@ export function securityProcedures(components: SecurityProceduresComponents): re
     local(contract.trustOidcProvider, (confirmation, by) => oidcProviders.trust(confirmation, by)),
     implement(contract.listPendingNodes, () => ({ items: [...enrolment.pending()] })),
     implement(contract.lookUpPendingNode, (lookup) => enrolment.lookUp(lookup)),
-    local(contract.approveNodeWithLogin, ({ id, ...approval }, by) => enrolment.approve(id, approval, by)),
-    local(contract.approveNode, ({ id, ...approval }, by) => enrolment.approve(id, approval, by)),
+    ...approvalProcedures(components),
     implement(contract.listJoinTokens, () => ({ items: [...enrolment.joinTokens()] })),
     local(contract.createJoinToken, (request, by) => enrolment.createJoinToken(request, by)),
     local(contract.revokeJoinToken, ({ id, ...confirmation }, by) =>

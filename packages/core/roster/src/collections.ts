@@ -6,14 +6,14 @@ import {
   nodeRecordSchema,
 } from "@pi-controller/schema";
 
-/** The roster, in the mesh document: every node, alive or not, until an operator removes it. */
+/** Every node, alive or not, until an operator removes it. For the names and labels that are in force, ask `NodeDirectory`. */
 export const nodesCollection = defineCollection({
   name: "nodes",
   backup: { part: "nodes" },
   schema: nodeRecordSchema,
 });
 
-/** The nodes' display names, in the mesh document. */
+/** The nodes' first display names, in the mesh document. */
 export const displayNamesCollection = defineCollection({
   name: "display-names",
   backup: { part: "nodes" },

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, type Transaction } from "@pi-controller/document";
 import {
   type Labels,
@@ -6,9 +7,12 @@ import {
   MAX_LABELS,
   type NodeId,
   type NodeRecord,
+  nodeDisplayNameSchema,
+  nodeRecordSchema,
   toLabelValue,
   toNodeName,
 } from "@pi-controller/schema";
+import * as z from "zod";
 import { displayNamesCollection, nodesCollection } from "./collections.ts";
 import { hostOf, isLoopbackHost } from "./host-address.ts";
 
@@ -34,29 +38,49 @@ export function revisionOf(record: Readonly<Record<string, unknown>>): string {
   return createHash("sha256").update(canonicalJson(record)).digest("hex").slice(0, 16);
 }
 
-/** A node's name and label values as users wrote them, where they differ from the normalised ones. */
-export interface DisplayNames {
-  readonly text?: string | undefined;
-  readonly labels?: Labels | undefined;
+/** What the mesh document has of one node. Nobody has signed it. */
+export const entrySchema = z.object({ record: nodeRecordSchema, display: nodeDisplayNameSchema.optional() });
+export type Entry = z.infer<typeof entrySchema>;
+
+export interface Naming {
+  readonly name: string;
+  readonly displayName?: string | undefined;
+  /** As people write them. */
+  readonly labels: Labels;
 }
 
-/** A node's revision, which covers its display names too. */
-export function nodeRevision(record: NodeRecord, display: DisplayNames | undefined): string {
-  return revisionOf(display === undefined ? record : { ...record, display });
+export function namingOf({ display, record: { labels, name } }: Entry): Naming {
+  const { texts } = splitLabels(labels, display?.labels);
+  return { name, ...(display?.text && { displayName: display.text }), labels: { ...labels, ...texts } };
 }
 
-/** Replaces a node's display names, or deletes the record if there are none. */
-export function putDisplayNames(
-  transaction: Transaction,
-  id: NodeId,
-  { text, labels = {} }: DisplayNames,
-): void {
-  if (text === undefined && Object.keys(labels).length === 0) {
-    transaction.delete(displayNamesCollection, id);
-    return;
-  }
-  const written = Object.keys(labels).length === 0 ? {} : { labels: { ...labels } };
-  transaction.put(displayNamesCollection, id, { id, ...(text === undefined ? {} : { text }), ...written });
+export function toEntry(node: Omit<NodeRecord, "labels" | "name">, naming: Naming): Entry {
+  const { displayName: text, name } = naming;
+  const { labels, texts } = splitLabels(naming.labels);
+  const display = { ...(text && { text }), ...(Object.keys(texts).length > 0 && { labels: texts }) };
+  const record = { ...node, name, labels };
+  return Object.keys(display).length === 0 ? { record } : { record, display: { id: node.id, ...display } };
+}
+
+export function entryIn(transaction: Transaction, id: NodeId): Entry | undefined {
+  const record = transaction.get(nodesCollection, id);
+  const display = transaction.get(displayNamesCollection, id);
+  return record && { record, ...(display && { display }) };
+}
+
+/** Writes only what differs, because a needless write could win over a concurrent one. */
+export function putEntry(transaction: Transaction, { display, record }: Entry): void {
+  const { id } = record;
+  if (!isDeepStrictEqual(transaction.get(nodesCollection, id), record))
+    transaction.put(nodesCollection, id, record);
+  if (isDeepStrictEqual(transaction.get(displayNamesCollection, id), display)) return;
+  if (display === undefined) transaction.delete(displayNamesCollection, id);
+  else transaction.put(displayNamesCollection, id, display);
+}
+
+export function deleteEntry(transaction: Transaction, id: NodeId): void {
+  transaction.delete(nodesCollection, id);
+  transaction.delete(displayNamesCollection, id);
 }
 
 /**
@@ -69,7 +93,7 @@ export function splitLabels(typed: Labels, before: Labels = {}) {
   const labels: Record<string, string> = {};
   const texts: Record<string, string> = {};
   for (const [key, value] of Object.entries(typed)) {
-    const text = before[key];
+    const text = Object.hasOwn(before, key) ? before[key] : undefined;
     const isValid = labelsSchema.safeParse({ [key]: value }).success;
     labels[key] = isValid ? value : toLabelValue(value);
     if (!isValid) texts[key] = value;
@@ -78,42 +102,19 @@ export function splitLabels(typed: Labels, before: Labels = {}) {
   return { labels, texts };
 }
 
-/**
- * Gives a node those of the labels whose keys it lacks, as far as they fit.
- *
- * @param typed values as people write them
- * @returns its record afterwards
- */
-export function addLabels(transaction: Transaction, node: NodeRecord, typed: Labels): NodeRecord {
-  const missing = Object.entries(typed)
-    .filter(([key]) => !Object.hasOwn(node.labels, key))
-    .slice(0, MAX_LABELS - Object.keys(node.labels).length);
-  if (missing.length === 0) return node;
-  const { labels, texts } = splitLabels(Object.fromEntries(missing));
-  const record = { ...node, labels: { ...node.labels, ...labels } };
-  const display = transaction.get(displayNamesCollection, node.id);
-  transaction.put(nodesCollection, node.id, record);
-  putDisplayNames(transaction, node.id, { text: display?.text, labels: { ...display?.labels, ...texts } });
-  return record;
+/** Adds those of the labels whose keys are missing, as far as they fit. */
+export function withLabels(labels: Labels, added: Labels): Labels {
+  const missing = Object.entries(added).filter(([key]) => !Object.hasOwn(labels, key));
+  return { ...labels, ...Object.fromEntries(missing.slice(0, MAX_LABELS - Object.keys(labels).length)) };
 }
 
 /** Finds the manually registered machine that has one of a peer's addresses. */
-export function registeredAt(
-  nodes: readonly NodeRecord[],
+export function registeredAt<Node extends NodeRecord>(
+  nodes: readonly Node[],
   addresses: readonly string[],
-): NodeRecord | undefined {
+): Node | undefined {
   const hosts = new Set(addresses.map(hostOf).filter((host) => !isLoopbackHost(host)));
   return nodes.find(
     ({ kind, address }) => kind === "manual" && address !== undefined && hosts.has(hostOf(address)),
   );
-}
-
-/** Removes a manually registered machine from the roster, and gives its display names to the member that replaces it. */
-export function handOver(transaction: Transaction, registered: NodeRecord, member: NodeId): void {
-  const called = transaction.get(displayNamesCollection, registered.id);
-  if (called !== undefined && transaction.get(displayNamesCollection, member) === undefined) {
-    transaction.put(displayNamesCollection, member, { ...called, id: member });
-  }
-  transaction.delete(displayNamesCollection, registered.id);
-  transaction.delete(nodesCollection, registered.id);
 }

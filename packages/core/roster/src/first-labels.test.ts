@@ -3,7 +3,6 @@ import { Fixture } from "./testing/nodes.fixture.ts";
 
 /** After this time, a new peer that finds no others has added itself to the roster. */
 const ALONE_MS = 7_500;
-const context = { correlationId: "request-1" };
 
 async function meshOfOne() {
   const fixture = new Fixture();
@@ -32,20 +31,10 @@ describe("the labels of a join token and a card", () => {
       const id = `peer-late-${letter}`;
       fixture.members.admit(id);
       await fixture.finish(one.nodes.admit(id, { ...wish, tokenLabels: { room: "lab" } }));
-      await fixture.add(id, { firstLabels: { row: "2" } });
+      await fixture.add(id, { firstLabels: { room: "lab", row: "2" } });
       await fixture.run(ALONE_MS);
       await fixture.connectAll();
       expect(one.nodes.get(id).value.labels).toEqual({ room: "lab", row: "2" });
     },
   );
-
-  it("lets a user remove one", async () => {
-    const { fixture, one } = await meshOfOne();
-    await fixture.add(ID, { firstLabels: { room: "lab", row: "2" } });
-    await fixture.connectAll();
-    await fixture.run(ALONE_MS);
-    await fixture.finish(one.nodes.update(ID, { labels: { row: "2" } }, undefined, context));
-    await fixture.run(ALONE_MS);
-    expect(one.nodes.get(ID).value.labels).toEqual({ row: "2" });
-  });
 });

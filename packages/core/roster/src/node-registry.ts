@@ -1,27 +1,29 @@
 import { randomUUID } from "node:crypto";
-import { isDeepStrictEqual } from "node:util";
 import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
-import { type Clock, type Logger, sleepUntilWoken } from "@pi-controller/runtime";
+import { type Clock, sleepUntilWoken } from "@pi-controller/runtime";
 import {
   type Labels,
   MeshError,
   type NodeId,
   type NodeRecord,
   type NodeRegistration,
-  type NodeUpdate,
   siteOf,
   toNodeName,
 } from "@pi-controller/schema";
-import { announcementsCollection, displayNamesCollection, nodesCollection } from "./collections.ts";
+import { announcementsCollection, nodesCollection } from "./collections.ts";
+import { type NamedNode, type NodeDirectory, namingInForce } from "./directory.ts";
 import {
-  addLabels,
-  handOver,
-  nodeRevision,
-  putDisplayNames,
+  deleteEntry,
+  entryIn,
+  type Naming,
+  namingOf,
+  putEntry,
   registeredAt,
   splitLabels,
+  toEntry,
   uniqueNodeName,
+  withLabels,
 } from "./entries.ts";
 import { hostOf } from "./host-address.ts";
 import { type EventsPort, isListed, type MembersPort } from "./ports.ts";
@@ -33,12 +35,12 @@ const JOIN_TIMEOUT_MS = 10_000;
 export interface NodeRegistryComponents {
   readonly network: Pick<Network, "self" | "dial">;
   readonly documents: Pick<Documents, "mesh">;
+  readonly directory: NodeDirectory;
   readonly members: Pick<MembersPort, "has">;
   /** Whether an unclaimed peer answers at the address. */
   readonly isPending: (address: string) => Promise<boolean>;
   readonly events: EventsPort;
   readonly clock: Clock;
-  readonly logger: Logger;
   /** Resolves a host name or address, as a user typed it, to multiaddrs. */
   readonly toMultiaddrs: (address: string) => Promise<readonly string[]>;
   /** The host names of apps, which no node may be named after. Defaults to none. */
@@ -62,13 +64,9 @@ export interface AdmissionWish {
 }
 
 /** A machine that runs no peer, as a backup has it. */
-export interface SavedMachine extends Pick<NodeRecord, "address" | "id" | "macAddress" | "name"> {
-  readonly displayName?: string | undefined;
-  /** As the user typed them. */
-  readonly labels: Labels;
-}
+export interface SavedMachine extends Naming, Pick<NodeRecord, "address" | "id" | "macAddress"> {}
 
-/** Reads and changes the roster on behalf of users. */
+/** Adds and removes the roster's entries. A user's change of a name or a label is a signed edit, and not made here. */
 export class NodeRegistry {
   readonly #components: NodeRegistryComponents;
 
@@ -77,12 +75,24 @@ export class NodeRegistry {
   }
 
   /** @throws MeshError NOT_FOUND */
-  get(id: NodeId): NodeRecord {
-    return this.#requireListed(this.#nodes().get(id), id);
+  get(id: NodeId): NamedNode {
+    const { directory, members } = this.#components;
+    const node = directory.get(id);
+    if (node !== undefined && isListed(node, members)) return node;
+    throw new MeshError("NOT_FOUND", `Node ${id} not found`);
+  }
+
+  /** @param except the node that is to have it @throws MeshError ALREADY_EXISTS if another node or an app has the name */
+  requireFreeName(name: string | undefined, except?: NodeId): void {
+    requireFreeName(this.#components.directory.all(), name, except);
+    if (name === undefined || !this.#components.reservedHostNames?.().includes(`${name}.local`)) return;
+    throw new MeshError("ALREADY_EXISTS", `The name ${name} belongs to an app`, {
+      fields: [{ field: "name", message: "an app has this name" }],
+    });
   }
 
   /**
-   * Adds a machine that runs no peer to the roster. If a member answers at the address, that member is used instead.
+   * Adds a machine that runs no peer to the roster. If a member answers at the address, that member is returned as it is.
    *
    * @returns its record, and whether it is new
    * @throws MeshError ALREADY_EXISTS when another node has the name, FAILED_PRECONDITION when a peer answers that has
@@ -93,10 +103,12 @@ export class NodeRegistry {
     context: RequestContext,
   ): Promise<{ readonly record: NodeRecord; readonly created: boolean }> {
     const { documents, events, isPending } = this.#components;
-    requireFreeName(this.#nodes().all(), registration.name);
-    this.#requireUnreserved(registration.name);
+    this.requireFreeName(registration.name);
     const dialled = await this.#dial(registration.address);
-    if (dialled !== undefined) return this.#adopt(dialled, registration, context);
+    if (dialled !== undefined) {
+      const created = this.#nodes().get(dialled) === undefined;
+      return { record: await this.#waitUntilListed(dialled), created };
+    }
     if (await isPending(registration.address)) {
       throw new MeshError(
         "FAILED_PRECONDITION",
@@ -118,80 +130,41 @@ export class NodeRegistry {
   }
 
   /** Puts a saved machine back under its id, unless the roster has it. Unlike `register`, it contacts nothing. */
-  async restoreMachine({ address, displayName, id, macAddress, ...saved }: SavedMachine): Promise<void> {
-    const { labels, texts } = splitLabels(saved.labels);
-    const time = this.#now();
-    await this.#components.documents.mesh.transact((transaction) => {
+  async restoreMachine({ address, id, macAddress, ...saved }: SavedMachine): Promise<void> {
+    const { directory, documents } = this.#components;
+    await documents.mesh.transact((transaction) => {
       if (transaction.get(nodesCollection, id) !== undefined) return;
-      const taken = new Set(transaction.all(nodesCollection).map(({ name }) => name));
-      transaction.put(nodesCollection, id, {
-        id,
-        kind: "manual",
-        name: uniqueNodeName(saved.name, id, taken),
-        labels,
-        createdAt: time,
-        updatedAt: time,
-        ...(address === undefined ? {} : { address }),
-        ...(macAddress === undefined ? {} : { macAddress }),
-      });
-      putDisplayNames(transaction, id, { text: displayName, labels: texts });
+      const name = uniqueNodeName(saved.name, id, namesOf(directory.allIn(transaction)));
+      putEntry(transaction, toEntry(this.#newMachine({ address, id, macAddress }), { ...saved, name }));
     });
   }
 
-  /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION (revision), ALREADY_EXISTS (name) */
-  async update(
-    id: NodeId,
-    change: NodeUpdate,
-    ifMatch: readonly string[] | undefined,
-    { correlationId }: RequestContext,
-  ): Promise<NodeRecord> {
-    const { documents, events } = this.#components;
-    const { record, changed } = await documents.mesh.transact((transaction) => {
-      const before = this.#requireListed(transaction.get(nodesCollection, id), id);
-      requireRevision(transaction, before, ifMatch);
-      requireFreeName(transaction.all(nodesCollection), change.name, id);
-      if (change.name !== before.name) this.#requireUnreserved(change.name);
-      const display = transaction.get(displayNamesCollection, id);
-      const typed = change.labels ?? { ...before.labels, ...display?.labels };
-      const { labels, texts } = splitLabels(typed, display?.labels);
-      const text = change.displayName === undefined ? display?.text : (change.displayName ?? undefined);
-      const name = change.name ?? before.name;
-      const fields = [
-        ...(name === before.name ? [] : ["name"]),
-        ...(text === display?.text ? [] : ["displayName"]),
-        ...(isDeepStrictEqual([labels, texts], [before.labels, display?.labels ?? {}]) ? [] : ["labels"]),
-      ];
-      if (fields.length === 0) return { record: before, changed: fields };
-      // A needless write could win over a concurrent change of the name or the labels.
-      const isSame = name === before.name && isDeepStrictEqual(labels, before.labels);
-      const after: NodeRecord = isSame ? before : { ...before, name, labels, updatedAt: this.#now() };
-      if (!isSame) transaction.put(nodesCollection, id, after);
-      putDisplayNames(transaction, id, { text, labels: texts });
-      return { record: after, changed: fields };
-    });
-    if (changed.length > 0) {
-      events.emit("cluster.node.updated", { node: id, data: { name: record.name, changed }, correlationId });
-    }
-    return record;
+  /** Replaces this node's first name and labels. Users' edits still apply. @throws MeshError NOT_FOUND; as `requireFreeName` */
+  async describeSelf(naming: Naming, { correlationId }: RequestContext): Promise<void> {
+    const { directory, documents, events, network } = this.#components;
+    const { createdAt, displayName, id, kind } = this.get(network.self);
+    this.requireFreeName(naming.name, id);
+    const entry = toEntry({ id, kind, createdAt, updatedAt: this.#now() }, { displayName, ...naming });
+    await directory.keepOwn(entry);
+    await documents.mesh.transact((transaction) => putEntry(transaction, entry));
+    const data = { name: naming.name, changed: ["name", "labels"] };
+    events.emit("cluster.node.updated", { node: id, data, correlationId });
   }
 
   /** @throws MeshError NOT_FOUND, FAILED_PRECONDITION when the revision is another one or the node is a member */
   async remove(id: NodeId, ifMatch: readonly string[] | undefined, context: RequestContext): Promise<void> {
-    const { documents } = this.#components;
-    const record = await documents.mesh.transact((transaction) => {
-      const before = this.#requireListed(transaction.get(nodesCollection, id), id);
-      requireRevision(transaction, before, ifMatch);
-      if (before.kind === "peer") {
-        throw new MeshError(
-          "FAILED_PRECONDITION",
-          `${before.name} is a member of the mesh: revoke it, or make it leave the mesh`,
-        );
-      }
-      transaction.delete(nodesCollection, id);
-      transaction.delete(displayNamesCollection, id);
-      return before;
-    });
-    this.#emitRemoved(record, context);
+    const { directory, documents } = this.#components;
+    const node = this.get(id);
+    if (ifMatch?.includes(directory.revisionOf(node)) === false) {
+      const message = `${node.name} was changed in the meantime: reload it and try again`;
+      throw new MeshError("FAILED_PRECONDITION", message, { reason: "STALE_REVISION" });
+    }
+    if (node.kind === "peer") {
+      const message = `${node.name} is a member of the mesh: revoke it, or make it leave the mesh`;
+      throw new MeshError("FAILED_PRECONDITION", message);
+    }
+    await documents.mesh.transact((transaction) => deleteEntry(transaction, id));
+    this.#emitRemoved(node, context);
   }
 
   /**
@@ -199,79 +172,42 @@ export class NodeRegistry {
    * the machine that was registered at its address.
    */
   async admit(id: NodeId, wish: AdmissionWish): Promise<void> {
-    const { documents } = this.#components;
-    const admitted = await documents.mesh.transact((transaction) => {
-      const others = transaction.all(nodesCollection).filter((node) => node.id !== id);
-      const before = transaction.get(nodesCollection, id);
-      const typed = wish.labels === undefined ? undefined : splitLabels(wish.labels);
+    const { directory, documents } = this.#components;
+    await documents.mesh.transact((transaction) => {
+      const others = directory.allIn(transaction).filter((node) => node.id !== id);
+      const before = entryIn(transaction, id);
       // At another site, the same address belongs to another machine.
-      const site = (typed ?? splitLabels(wish.tokenLabels ?? {})).labels.site;
+      const { site } = splitLabels(wish.labels ?? wish.tokenLabels ?? {}).labels;
       const neighbours = others.filter((node) => site === undefined || siteOf(node) === site);
       const registered = registeredAt(neighbours, wish.addresses);
-      const taken = new Set(others.filter((node) => node !== registered).map(({ name }) => name));
-      const wanted = wish.name ?? before?.name ?? registered?.name ?? toNodeName(wish.ownName);
-      const time = this.#now();
-      const record: NodeRecord = {
-        id,
-        kind: "peer",
-        name: uniqueNodeName(wanted, id, taken),
-        labels: typed?.labels ?? before?.labels ?? registered?.labels ?? {},
-        createdAt: before?.createdAt ?? time,
-        updatedAt: time,
+      const known = { ...(registered && namingInForce(registered)), ...(before && namingOf(before)) };
+      const taken = namesOf(others.filter((node) => node !== registered));
+      const naming = {
+        ...known,
+        name: uniqueNodeName(wish.name ?? known.name ?? toNodeName(wish.ownName), id, taken),
+        labels: withLabels(wish.labels ?? known.labels ?? {}, wish.tokenLabels ?? {}),
       };
-      transaction.put(nodesCollection, id, record);
-      if (registered !== undefined) handOver(transaction, registered, id);
-      if (typed !== undefined) {
-        const { text } = transaction.get(displayNamesCollection, id) ?? {};
-        putDisplayNames(transaction, id, { text, labels: typed.texts });
-      }
-      return addLabels(transaction, record, wish.tokenLabels ?? {});
-    });
-    this.#defend(admitted);
-  }
-
-  /**
-   * A new member that does not get the roster in time adds itself, and its entry may win over the admin's. It announces
-   * itself right after that, so this is the moment to put the admin's entry back.
-   */
-  #defend(admitted: NodeRecord): void {
-    const { documents, logger } = this.#components;
-    const { id } = admitted;
-    const announcements = documents.mesh.collection(announcementsCollection);
-    if (announcements.get(id) !== undefined) return;
-    const restore = (transaction: Transaction) => {
-      const found = transaction.get(nodesCollection, id);
-      const isUnedited = found !== undefined && found.createdAt === found.updatedAt;
-      if (!isUnedited || found.createdAt === admitted.createdAt) return;
-      // The node's own entry has the labels from its card.
-      const labels = { ...found.labels, ...admitted.labels };
-      transaction.put(nodesCollection, id, { ...admitted, labels, updatedAt: this.#now() });
-    };
-    const unsubscribe = announcements.observe(() => {
-      if (announcements.get(id) === undefined) return;
-      unsubscribe();
-      documents.mesh.transact(restore).catch((error: unknown) => {
-        logger.warn({ node: id, error }, "Could not restore the name and labels of a new node");
-      });
+      const updatedAt = this.#now();
+      const createdAt = before?.record.createdAt ?? updatedAt;
+      putEntry(transaction, toEntry({ id, kind: "peer", createdAt, updatedAt }, naming));
+      if (registered !== undefined) deleteEntry(transaction, registered.id);
     });
   }
 
   /**
-   * Merges a manually registered machine into the member that now runs on it, keeping the machine's name and labels.
+   * Merges a manually registered machine into the new member that now runs on it, keeping the machine's name and labels.
    *
    * @returns false when the member is not in the roster yet; then nothing was done
    */
   async merge(machine: NodeId, member: NodeId, context: RequestContext): Promise<boolean> {
-    const { documents } = this.#components;
+    const { directory, documents } = this.#components;
     const merged = await documents.mesh.transact((transaction) => {
       const before = transaction.get(nodesCollection, member);
-      const registered = transaction.get(nodesCollection, machine);
+      const registered = directory.allIn(transaction).find(({ id }) => id === machine);
       // They may have been merged already, by their address.
       if (before === undefined || registered === undefined) return { before };
-      const { name, labels } = registered;
-      const record = { ...before, name, labels, updatedAt: this.#now() };
-      transaction.put(nodesCollection, member, record);
-      handOver(transaction, registered, member);
+      putEntry(transaction, toEntry({ ...before, updatedAt: this.#now() }, namingInForce(registered)));
+      deleteEntry(transaction, machine);
       return { before, registered };
     });
     if (merged.registered !== undefined) this.#emitRemoved(merged.registered, context);
@@ -280,11 +216,10 @@ export class NodeRegistry {
 
   /** Removes every record of a former member. Does nothing if there is none. */
   async forget(id: NodeId, context: RequestContext): Promise<void> {
-    const { documents } = this.#components;
+    const { directory, documents } = this.#components;
     const record = await documents.mesh.transact((transaction) => {
-      const before = transaction.get(nodesCollection, id);
-      transaction.delete(nodesCollection, id);
-      transaction.delete(displayNamesCollection, id);
+      const before = directory.allIn(transaction).find((node) => node.id === id);
+      deleteEntry(transaction, id);
       transaction.delete(announcementsCollection, id);
       return before;
     });
@@ -296,26 +231,12 @@ export class NodeRegistry {
     events.emit("cluster.node.removed", { node: id, data: { name }, correlationId });
   }
 
-  #requireListed(record: NodeRecord | undefined, id: NodeId): NodeRecord {
-    const { members } = this.#components;
-    if (record !== undefined && isListed(record, members)) return record;
-    throw new MeshError("NOT_FOUND", `Node ${id} not found`);
-  }
-
   async #dial(address: string): Promise<NodeId | undefined> {
     const { network, toMultiaddrs } = this.#components;
     const addresses = await toMultiaddrs(address);
     if (addresses.length === 0) return undefined;
     const result = await network.dial({ addresses }, DIAL_TIMEOUT_MS);
     return result.outcome === "connected" ? result.peer : undefined;
-  }
-
-  async #adopt(id: NodeId, registration: NodeRegistration, context: RequestContext) {
-    const created = this.#nodes().get(id) === undefined;
-    const record = await this.#waitUntilListed(id);
-    const { name, labels } = registration;
-    if (name === undefined && labels === undefined) return { record, created };
-    return { record: await this.update(id, { name, labels }, undefined, context), created };
   }
 
   async #waitUntilListed(id: NodeId): Promise<NodeRecord> {
@@ -333,9 +254,8 @@ export class NodeRegistry {
 
   /** Returns the existing record if the roster has the machine's address or MAC address already. */
   #recordMachine(transaction: Transaction, registration: NodeRegistration) {
-    const { address, macAddress } = registration;
-    const { labels, texts } = splitLabels(registration.labels ?? {});
-    const all = transaction.all(nodesCollection);
+    const { address, labels = {}, macAddress } = registration;
+    const all = this.#components.directory.allIn(transaction);
     const host = hostOf(address);
     const existing = all.find(
       (node) =>
@@ -345,27 +265,16 @@ export class NodeRegistry {
     if (existing !== undefined) return { record: existing, created: false };
     requireFreeName(all, registration.name);
     const id = `manual-${randomUUID()}`;
-    const time = this.#now();
-    const record: NodeRecord = {
-      id,
-      kind: "manual",
-      name: registration.name ?? uniqueNodeName(toNodeName(host), id, new Set(all.map(({ name }) => name))),
-      labels,
-      createdAt: time,
-      updatedAt: time,
-      address: host,
-      ...(macAddress === undefined ? {} : { macAddress }),
-    };
-    transaction.put(nodesCollection, id, record);
-    putDisplayNames(transaction, id, { labels: texts });
-    return { record, created: true };
+    const name = registration.name ?? uniqueNodeName(toNodeName(host), id, namesOf(all));
+    const entry = toEntry(this.#newMachine({ address: host, id, macAddress }), { name, labels });
+    putEntry(transaction, entry);
+    return { record: entry.record, created: true };
   }
 
-  #requireUnreserved(name: string | undefined): void {
-    if (name === undefined || !this.#components.reservedHostNames?.().includes(`${name}.local`)) return;
-    throw new MeshError("ALREADY_EXISTS", `The name ${name} belongs to an app`, {
-      fields: [{ field: "name", message: "an app has this name" }],
-    });
+  #newMachine({ address, id, macAddress }: Omit<SavedMachine, keyof Naming>) {
+    const time = this.#now();
+    const addresses = { ...(address && { address }), ...(macAddress && { macAddress }) };
+    return { id, kind: "manual" as const, createdAt: time, updatedAt: time, ...addresses };
   }
 
   #nodes() {
@@ -384,17 +293,6 @@ function requireFreeName(all: readonly NodeRecord[], name: string | undefined, e
   });
 }
 
-function requireRevision(
-  transaction: Transaction,
-  record: NodeRecord,
-  ifMatch: readonly string[] | undefined,
-): void {
-  const revision = nodeRevision(record, transaction.get(displayNamesCollection, record.id));
-  if (ifMatch !== undefined && !ifMatch.includes(revision)) {
-    throw new MeshError(
-      "FAILED_PRECONDITION",
-      `${record.name} was changed in the meantime: reload it and try again`,
-      { reason: "STALE_REVISION" },
-    );
-  }
+function namesOf(nodes: readonly NodeRecord[]): Set<string> {
+  return new Set(nodes.map(({ name }) => name));
 }

@@ -5,24 +5,20 @@ import {
   type MetricsSample,
   type NodeId,
   type NodeMachine,
-  type NodeRecord,
   type NodeView,
   type RemoteValue,
   remoteValue,
 } from "@pi-controller/schema";
 import type { MetricsExchange } from "@pi-controller/telemetry";
-import {
-  announcementsCollection,
-  boardsCollection,
-  displayNamesCollection,
-  nodesCollection,
-} from "./collections.ts";
+import { announcementsCollection, boardsCollection } from "./collections.ts";
+import type { NamedNode, NodeDirectory } from "./directory.ts";
 import { hostOf } from "./host-address.ts";
 import { isListed, type MembersPort } from "./ports.ts";
 
 export interface NodeViewsComponents {
   readonly network: Pick<Network, "self">;
   readonly documents: Pick<Documents, "mesh" | "node">;
+  readonly directory: NodeDirectory;
   readonly members: Pick<MembersPort, "has">;
   readonly membership: Pick<Membership, "isRemote" | "member">;
   readonly addressBook: Pick<AddressBook, "seenHostsOf">;
@@ -36,7 +32,7 @@ export interface NodeViewsComponents {
 
 export interface NodeViews {
   all(): NodeView[];
-  view(record: NodeRecord): NodeView;
+  view(record: NamedNode): NodeView;
   metrics(id: NodeId): RemoteValue<MetricsSample>;
   /** Where a node serves its API, as in its view. */
   apiOf(id: NodeId): Pick<NodeView, "apiUrls" | "remote">;
@@ -47,14 +43,15 @@ export function nodeViews(components: NodeViewsComponents): NodeViews {
   const { network, documents, members, membership, metrics, clock } = components;
 
   function all(): NodeView[] {
-    const records = documents.mesh.collection(nodesCollection).all();
-    return records.filter((record) => isListed(record, members)).map(view);
+    return components.directory
+      .all()
+      .filter((record) => isListed(record, members))
+      .map(view);
   }
 
-  function view(record: NodeRecord): NodeView {
+  function view(record: NamedNode): NodeView {
     const announcement = documents.mesh.collection(announcementsCollection).get(record.id);
     const board = documents.node(record.id).collection(boardsCollection).get(record.id);
-    const called = documents.mesh.collection(displayNamesCollection).get(record.id);
     const member = membership.member(record.id);
     const clockBehindByMs = components.clockBehindByMs(record.id);
     const machines = components.machinesOf?.(record.id) ?? [];
@@ -62,8 +59,6 @@ export function nodeViews(components: NodeViewsComponents): NodeViews {
     const lastHeardMs = record.id === network.self ? clock.now() : lastHeardMsOf(member, sample.ageMs);
     return {
       ...record,
-      ...(called?.text === undefined ? {} : { displayName: called.text }),
-      ...(called?.labels === undefined ? {} : { labelTexts: called.labels }),
       self: record.id === network.self,
       membership: membershipOf(member),
       lastSeen: lastHeardMs === null ? null : new Date(lastHeardMs).toISOString(),

@@ -1,6 +1,6 @@
-import { nodeQuerySchema } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { announcementsCollection, nodesCollection } from "./collections.ts";
+import { hostOf } from "./host-address.ts";
 import { Fixture, type FixturePeer, PENDING_ADDRESS } from "./testing/nodes.fixture.ts";
 
 /** After this time, a new peer that finds no others has added itself to the roster. */
@@ -181,16 +181,15 @@ describe("registering a node manually", () => {
     ).toHaveLength(1);
   });
 
-  it("applies the name and labels to a member that responds at the address", async () => {
+  it("returns a member that responds at the address", async () => {
     const fixture = new Fixture();
     const one = await fixture.add(IDS[0], { name: "pi-0" });
     await fixture.add(IDS[1], { name: "pi-1" });
     await fixture.run(ALONE_MS);
     const address = fixture.hub.addressOf(IDS[1]);
-    const registration = { address, name: "kitchen", labels: { room: "kitchen" } };
-    const joined = await fixture.finish(one.nodes.register(registration, context));
+    const joined = await fixture.finish(one.nodes.register({ address }, context));
     expect(joined).toMatchObject({
-      value: { id: IDS[1], kind: "peer", name: "kitchen", labels: { room: "kitchen" } },
+      value: { id: IDS[1], kind: "peer", name: "pi-1" },
     });
   });
 
@@ -233,15 +232,17 @@ describe("a manually registered machine that starts running a peer", () => {
   async function withMachine(address?: string) {
     const { fixture, one } = await mesh(1);
     await fixture.run(ALONE_MS);
-    const registration = {
-      address: address ?? fixture.hub.addressOf(PEER),
-      name: "shed",
-      labels: shown.labels,
+    const { displayName, labels, name } = shown;
+    const machine = "manual-shed";
+    const saved = {
+      id: machine,
+      address: hostOf(address ?? fixture.hub.addressOf(PEER)),
+      displayName,
+      labels,
+      name,
     };
-    const { value } = await fixture.finish(one.nodes.register(registration, context));
-    const update = { displayName: shown.displayName };
-    await fixture.finish(one.nodes.update(value.id, update, undefined, context));
-    return { fixture, one, machine: value.id };
+    await fixture.finish(one.nodes.restoreMachine(saved));
+    return { fixture, one, machine };
   }
 
   it("is merged with the peer when it adds itself, keeping its names and labels", async () => {
@@ -269,6 +270,15 @@ describe("a manually registered machine that starts running a peer", () => {
     expect(one.names()).toEqual(["cabin", "pi-0", "shed"]);
   });
 
+  it("can still be merged with a peer that has just started", async () => {
+    const { fixture, one, machine } = await withMachine("shed.example");
+    await fixture.add(PEER);
+    await fixture.connectAll();
+    await fixture.finish(one.nodes.merge(machine, PEER, context));
+    await fixture.run(60_000);
+    expect(one.nodes.get(PEER).value).toMatchObject(shown);
+  });
+
   it("can be merged with the peer explicitly", async () => {
     const { fixture, one, machine } = await withMachine("shed.example");
     fixture.members.admit(PEER);
@@ -283,96 +293,7 @@ describe("a manually registered machine that starts running a peer", () => {
   });
 });
 
-describe("a new member that adds itself before it gets the roster", () => {
-  // Which of two concurrent entries wins depends on the writers' ids.
-  it.each(["a", "b", "c", "d", "e", "f"])(
-    "keeps the name and labels that the admin chose (%s)",
-    async (letter) => {
-      const { fixture, one } = await mesh(1);
-      await fixture.run(ALONE_MS);
-      const id = `peer-late-${letter}`;
-      const chosen = { name: "cellar", labels: { shelf: "3" } };
-      fixture.members.admit(id);
-      await fixture.finish(one.nodes.admit(id, { ...chosen, ownName: "raspberrypi", addresses: [] }));
-      const late = await fixture.add(id, { name: "raspberrypi" });
-      await fixture.run(ALONE_MS);
-      await fixture.connectAll();
-      for (const peer of [one, late]) expect(peer.nodes.get(id).value).toMatchObject(chosen);
-    },
-  );
-});
-
-describe("changing a node", () => {
-  it("accepts only one of two updates with the same revision", async () => {
-    const { fixture, one } = await mesh(1);
-    await fixture.run(ALONE_MS);
-    const { revision } = one.nodes.get(IDS[0]);
-    const writes = await fixture.finish(
-      Promise.allSettled([
-        one.nodes.update(IDS[0], { name: "attic" }, [revision], context),
-        one.nodes.update(IDS[0], { name: "cellar" }, [revision], context),
-      ]),
-    );
-    expect(writes.map(({ status }) => status)).toEqual(["fulfilled", "rejected"]);
-    expect(one.names()).toEqual(["attic"]);
-    expect(one.nodes.get(IDS[0]).revision).not.toBe(revision);
-  });
-
-  it.each([0, 1])("keeps a label that was set while node %i changed only the display name", async (index) => {
-    const { fixture, one, two } = await mesh(2);
-    const [naming, labelling] = index === 0 ? [one, two] : [two, one];
-    await fixture.finish(
-      Promise.all([
-        naming.nodes.update(one.id, { displayName: "Garden shed" }, undefined, context),
-        labelling.nodes.update(one.id, { labels: { room: "shed" } }, undefined, context),
-      ]),
-    );
-    await fixture.run(1_000);
-    expect(one.nodes.get(one.id).value).toMatchObject({
-      displayName: "Garden shed",
-      labels: { room: "shed" },
-    });
-  });
-
-  it("stores a display name in any script alongside the name", async () => {
-    const { fixture, one } = await mesh(1);
-    await fixture.run(ALONE_MS);
-    const { revision } = one.nodes.get(IDS[0]);
-    await fixture.finish(one.nodes.update(IDS[0], { displayName: "Küche oben" }, [revision], context));
-    const named = one.nodes.get(IDS[0]);
-    expect(named.value).toMatchObject({ name: "pi-0", displayName: "Küche oben" });
-    expect(named.revision).not.toBe(revision);
-    const query = nodeQuerySchema.parse({ search: "Küche" });
-    expect(one.nodes.list(query).items.map(({ name }) => name)).toEqual(["pi-0"]);
-    await fixture.finish(one.nodes.update(IDS[0], { displayName: null }, undefined, context));
-    expect(one.nodes.get(IDS[0]).value).not.toHaveProperty("displayName");
-  });
-
-  it("keeps labels as typed alongside their Kubernetes form, across updates", async () => {
-    const { fixture, one } = await mesh(1);
-    await fixture.run(ALONE_MS);
-    const update = (labels: Record<string, string>) =>
-      fixture.finish(one.nodes.update(IDS[0], { labels }, undefined, context));
-    await update({ room: "Küche oben", role: "door" });
-    const labels = { room: "Kuche-oben", role: "door" };
-    expect(one.nodes.get(IDS[0]).value).toMatchObject({ labels, labelTexts: { room: "Küche oben" } });
-    await update({ ...labels, role: "gate" });
-    expect(one.nodes.get(IDS[0]).value).toMatchObject({ labelTexts: { room: "Küche oben" } });
-    const query = nodeQuerySchema.parse({ label: "room=Küche oben" });
-    expect(one.nodes.list(query).items).toHaveLength(1);
-    await update({ role: "gate" });
-    expect(one.nodes.get(IDS[0]).value).not.toHaveProperty("labelTexts");
-  });
-
-  it("keeps the revision and emits no event if nothing changes", async () => {
-    const { fixture, one } = await mesh(1);
-    await fixture.run(ALONE_MS);
-    const { revision } = one.nodes.get(IDS[0]);
-    await fixture.finish(one.nodes.update(IDS[0], { name: "pi-0" }, [revision], context));
-    expect(one.nodes.get(IDS[0]).revision).toBe(revision);
-    expect(one.events().map(({ type }) => type)).not.toContain("cluster.node.updated");
-  });
-
+describe("reading a node", () => {
   it("names an unknown node in the error", async () => {
     const { one } = await mesh(1);
     expect(() => one.nodes.get("peer-unknown")).toThrow("Node peer-unknown not found");

@@ -10,12 +10,11 @@ import {
   type NodeQuery,
   type NodeRecord,
   type NodeRegistration,
-  type NodeUpdate,
   type NodeView,
+  siteOf,
 } from "@pi-controller/schema";
 import type { MetricsExchange } from "@pi-controller/telemetry";
-import { displayNamesCollection, nodesCollection } from "./collections.ts";
-import { nodeRevision } from "./entries.ts";
+import type { NodeDirectory } from "./directory.ts";
 import type { Partition } from "./mesh-watch.ts";
 import { listNodes } from "./node-list.ts";
 import { NodeRegistry, type NodeRegistryComponents, type RequestContext } from "./node-registry.ts";
@@ -49,7 +48,11 @@ export interface Revised<T> {
 
 /** Reads and changes the list of nodes. All rules are here, and none in the edges. */
 export interface NodeUseCases
-  extends Pick<NodeRegistry, "remove" | "admit" | "merge" | "forget" | "restoreMachine">,
+  extends Pick<
+      NodeRegistry,
+      "admit" | "describeSelf" | "forget" | "merge" | "remove" | "requireFreeName" | "restoreMachine"
+    >,
+    Pick<NodeDirectory, "firstOf" | "follow">,
     Pick<NodeViews, "apiOf"> {
   /** Like `get` and `metrics`, it makes the other nodes send live metrics for a while. Periodic work should use `all`. */
   list(query: NodeQuery): NodePage;
@@ -65,22 +68,13 @@ export interface NodeUseCases
     registration: NodeRegistration,
     context: RequestContext,
   ): Promise<Revised<NodeView> & { readonly created: boolean }>;
-  /**
-   * @param ifMatch the expected revisions; without it, the update is unconditional
-   * @throws MeshError NOT_FOUND; FAILED_PRECONDITION on a revision mismatch; ALREADY_EXISTS if another node has the
-   *   name
-   */
-  update(
-    id: NodeId,
-    update: NodeUpdate,
-    ifMatch: readonly string[] | undefined,
-    context: RequestContext,
-  ): Promise<Revised<NodeView>>;
   /** @throws MeshError NOT_FOUND */
   metrics(id: NodeId, query: { readonly since?: string | undefined; readonly limit: number }): NodeMetrics;
   /** A node's latest sample. Unlike `metrics`, it causes no traffic. */
   lastMetrics: NodeViews["metrics"];
-  /** Calls back when a node may have been added, renamed or removed. */
+  /** Empty for an unknown node, too. */
+  siteOf(id: NodeId): string;
+  /** Calls back when a node may have been added, renamed, labelled or removed. */
   observe(listener: () => void): () => void;
   mesh(): MeshView;
 }
@@ -89,13 +83,11 @@ export interface NodeUseCases
 export function createNodes(components: NodesComponents, options: NodesOptions): NodeUseCases {
   const views = nodeViews(components);
   const registry = new NodeRegistry(components);
-  const revised = (record: NodeRecord): Revised<NodeView> => ({
-    value: views.view(record),
-    revision: nodeRevision(
-      record,
-      components.documents.mesh.collection(displayNamesCollection).get(record.id),
-    ),
-  });
+  const { directory } = components;
+  const revised = (record: NodeRecord): Revised<NodeView> => {
+    const node = directory.get(record.id) ?? record;
+    return { value: views.view(node), revision: directory.revisionOf(node) };
+  };
   const watch = (id: NodeId) => {
     if (id !== components.network.self) components.metrics.watch();
   };
@@ -105,9 +97,14 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
     merge: (machine, member, context) => registry.merge(machine, member, context),
     forget: (id, context) => registry.forget(id, context),
     restoreMachine: (saved) => registry.restoreMachine(saved),
+    describeSelf: (naming, context) => registry.describeSelf(naming, context),
+    requireFreeName: (name, except) => registry.requireFreeName(name, except),
+    firstOf: (id) => directory.firstOf(id),
+    follow: (edits) => directory.follow(edits),
+    siteOf: (id) => siteOf(directory.get(id)),
     apiOf: (id) => views.apiOf(id),
     lastMetrics: (id) => views.metrics(id),
-    observe: (listener) => components.documents.mesh.collection(nodesCollection).observe(() => listener()),
+    observe: (listener) => directory.observe(listener),
     list(query) {
       components.metrics.watch();
       return listNodes(views.all(), query);
@@ -121,8 +118,6 @@ export function createNodes(components: NodesComponents, options: NodesOptions):
       const { record, created } = await registry.register(registration, context);
       return { ...revised(record), created };
     },
-    update: async (id, update, ifMatch, context) =>
-      revised(await registry.update(id, update, ifMatch, context)),
     metrics(id, { since, limit }): NodeMetrics {
       registry.get(id);
       watch(id);

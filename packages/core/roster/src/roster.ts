@@ -4,10 +4,12 @@ import { backgroundService, type Logger, type Service } from "@pi-controller/run
 import type { Announcement, NodeId } from "@pi-controller/schema";
 import type { MetricsExchange } from "@pi-controller/telemetry";
 import { announcementsCollection, nodesCollection } from "./collections.ts";
+import type { NodeDirectory } from "./directory.ts";
 import { isListed, type MembersPort } from "./ports.ts";
 
 export interface RosterComponents {
   readonly documents: Pick<Documents, "mesh" | "forgetNode">;
+  readonly directory: NodeDirectory;
   readonly members: MembersPort;
   readonly membership: Pick<Membership, "setRoster" | "forget">;
   readonly addressBook: Pick<AddressBook, "replace" | "remove">;
@@ -20,7 +22,7 @@ export interface Roster extends Service {
   peers(): readonly NodeId[];
   /** A node's name; undefined if it is not in the roster. */
   nameOf(id: NodeId): string | undefined;
-  /** The listed nodes with that name. A partition can leave several. */
+  /** The listed nodes with that name. */
   idsOf(name: string): readonly NodeId[];
 }
 
@@ -29,7 +31,7 @@ export interface Roster extends Service {
  * forget a node that was removed or revoked, or has left.
  */
 export function createRoster(components: RosterComponents, { self }: { readonly self: NodeId }): Roster {
-  const { documents, membership, addressBook, members, metrics, logger } = components;
+  const { directory, documents, membership, addressBook, members, metrics, logger } = components;
   const nodes = () => documents.mesh.collection(nodesCollection);
   const announcements = () => documents.mesh.collection(announcementsCollection);
   let known: ReadonlySet<NodeId> = new Set();
@@ -76,10 +78,14 @@ export function createRoster(components: RosterComponents, { self }: { readonly 
   });
   return {
     ...service,
+    async start(signal) {
+      await directory.loadOwn(self);
+      await service.start(signal);
+    },
     peers: () => members.all(),
-    nameOf: (id) => nodes().get(id)?.name,
+    nameOf: (id) => directory.get(id)?.name,
     idsOf: (name) =>
-      nodes()
+      directory
         .all()
         .flatMap((record) => (record.name === name && isListed(record, members) ? record.id : [])),
   };

@@ -9,9 +9,27 @@ import {
   Subscriptions,
   unlessLate,
 } from "@pi-controller/runtime";
-import { type Announcement, type Board, type Labels, type NodeRecord, PROTOCOL } from "@pi-controller/schema";
-import { announcementsCollection, boardsCollection, nodesCollection } from "./collections.ts";
-import { addLabels, handOver, registeredAt, uniqueNodeName } from "./entries.ts";
+import {
+  type Announcement,
+  type Board,
+  isOutdated,
+  type Labels,
+  type NodeRecord,
+  PROTOCOL,
+} from "@pi-controller/schema";
+import { announcementsCollection, boardsCollection } from "./collections.ts";
+import { type NodeDirectory, namingInForce } from "./directory.ts";
+import {
+  deleteEntry,
+  type Entry,
+  entryIn,
+  namingOf,
+  putEntry,
+  registeredAt,
+  toEntry,
+  uniqueNodeName,
+  withLabels,
+} from "./entries.ts";
 import { addressesForOthers, hostOf, isLoopbackHost, MAX_ADDRESSES } from "./host-address.ts";
 import type { EventsPort } from "./ports.ts";
 
@@ -21,12 +39,13 @@ import type { EventsPort } from "./ports.ts";
  */
 const WAIT_FOR_ROSTER_MS = 7_000;
 
-/** Earlier times come from an unset clock: a Pi without a battery starts in 1970, and would be older than all others. */
-const EARLIEST_TIME = "2025";
+/** How long a new peer lets its entry change while a machine is registered, because it may be the one that was set up. */
+const WAIT_FOR_MERGE_MS = 30_000;
 
 export interface SelfRegistrationComponents {
   readonly network: Pick<Network, "self" | "status" | "observe">;
   readonly documents: Pick<Documents, "mesh" | "own" | "synced">;
+  readonly directory: NodeDirectory;
   readonly events: EventsPort;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -47,10 +66,6 @@ export interface SelfRegistrationOptions {
   /** Whether a TPM protects this node's private keys. */
   readonly keysInTpm?: boolean;
 }
-
-type OwnChange =
-  | { readonly kind: "added"; readonly record: NodeRecord }
-  | { readonly kind: "renamed"; readonly record: NodeRecord; readonly previous: string };
 
 /** Creates the service that keeps this node's roster entry, announcement and board up to date in the documents. */
 export function selfRegistration(
@@ -73,6 +88,8 @@ class SelfRegistration implements Service {
   #wasOnNetwork = false;
   /** Set only in its first run as a member, so that a restart brings back no label that was removed. */
   #firstLabels: Labels | undefined;
+  /** Whether it has the entry that other members have made for it, if any. */
+  #isCaughtUp = false;
 
   constructor(components: SelfRegistrationComponents, options: SelfRegistrationOptions) {
     this.#components = components;
@@ -80,19 +97,21 @@ class SelfRegistration implements Service {
   }
 
   async start(): Promise<void> {
-    const { documents, network } = this.#components;
+    const { directory, documents, network } = this.#components;
     if (documents.mesh.collection(announcementsCollection).get(network.self) === undefined)
-      this.#firstLabels = await this.#options.firstLabels?.();
+      this.#firstLabels = (await this.#options.firstLabels?.()) ?? {};
     this.#subscriptions.add(
-      documents.mesh.collection(nodesCollection).observe(() => this.#schedule()),
+      directory.observe(() => this.#schedule()),
       // After a start from an old copy of the card, a lost announcement can win over this run's.
       documents.mesh.collection(announcementsCollection).observe((changes) => {
-        if (changes.some(({ id }) => id === network.self)) this.#schedule();
+        if (directory.own === undefined || changes.some(({ id }) => id === network.self)) this.#schedule();
       }),
       network.observe((event) => {
         if (event.kind === "addresses-changed") this.#schedule();
       }),
     );
+    if (this.#options.isAlone?.() === true) this.#isCaughtUp = true;
+    else if (directory.own === undefined) void documents.synced.then(() => this.#onSynced());
     this.#enqueue(() => this.#publishBoard());
     if (this.#ownRecord() === undefined && this.#options.isAlone?.() !== true)
       this.#enqueue(() => this.#waitForRoster());
@@ -138,6 +157,18 @@ class SelfRegistration implements Service {
     );
   }
 
+  #onSynced(): void {
+    const { clock, directory } = this.#components;
+    const catchUp = () => {
+      this.#isCaughtUp = true;
+      this.#schedule();
+    };
+    const mayBeMerged =
+      this.#firstLabels !== undefined && directory.all().some(({ kind }) => kind === "manual");
+    if (!mayBeMerged || this.#stopped.signal.aborted) catchUp();
+    else this.#subscriptions.add(clock.setTimer(catchUp, WAIT_FOR_MERGE_MS));
+  }
+
   #emitStarted(): void {
     const { events, network } = this.#components;
     const { version, bootEpoch } = this.#options;
@@ -146,78 +177,49 @@ class SelfRegistration implements Service {
   }
 
   async #correct(): Promise<void> {
-    const { documents, events, logger } = this.#components;
+    const { directory, documents, events, logger, network } = this.#components;
     // One transaction, so that a node that adds itself is never listed without its addresses.
-    const change = await documents.mesh.transact((transaction) => {
+    const { entry, isAdded, isFinal } = await documents.mesh.transact((transaction) => {
       this.#announce(transaction);
-      const corrected = this.#correctRecord(transaction);
-      this.#addFirstLabels(transaction);
-      return corrected;
+      const found = entryIn(transaction, network.self);
+      const wanted = directory.own ?? this.#withFirstLabels(found ?? this.#newEntry(transaction));
+      putEntry(transaction, wanted);
+      return { entry: wanted, isAdded: found === undefined, isFinal: this.#isEntryFinal(transaction) };
     });
-    if (change?.kind === "added") {
-      const { id, name, kind } = change.record;
+    if (isAdded) {
+      const { id, name, kind } = entry.record;
       logger.info({ node: id, nodeName: name }, "Added this node to the list of nodes");
       events.emit("cluster.node.added", { node: id, data: { name, kind } });
-    } else if (change?.kind === "renamed") {
-      const { id, name } = change.record;
-      logger.warn(
-        { nodeName: name, previous: change.previous },
-        "Renamed this node because its name was already taken",
-      );
-      events.emit("cluster.node.updated", { node: id, data: { name, changed: ["name"] } });
     }
+    if (isFinal && directory.own === undefined) await directory.keepOwn(entry);
   }
 
-  #correctRecord(transaction: Transaction): OwnChange | undefined {
-    const { network } = this.#components;
-    const others = transaction.all(nodesCollection);
-    const own = transaction.get(nodesCollection, network.self);
-    return own === undefined
-      ? this.#register(transaction, others)
-      : this.#resolveNameConflict(transaction, own, others);
+  /** In 0.4.0 and earlier, an edit changed the entry itself. One may still arrive while any node has such a release. */
+  #isEntryFinal(transaction: Transaction): boolean {
+    if (!this.#isCaughtUp || this.#components.directory.own !== undefined) return false;
+    return this.#firstLabels !== undefined || !transaction.all(announcementsCollection).some(isOutdated);
   }
 
-  /** The sponsor's entry can replace this node's own, so it adds them again until somebody edits the entry. */
-  #addFirstLabels(transaction: Transaction): void {
-    const own = transaction.get(nodesCollection, this.#components.network.self);
-    if (own !== undefined && own.createdAt === own.updatedAt)
-      addLabels(transaction, own, this.#firstLabels ?? {});
+  /** The sponsor's entry can replace this node's own, so it adds them until the entry is final. */
+  #withFirstLabels(entry: Entry): Entry {
+    const naming = namingOf(entry);
+    const labels = withLabels(naming.labels, this.#firstLabels ?? {});
+    return isDeepStrictEqual(labels, naming.labels) ? entry : toEntry(entry.record, { ...naming, labels });
   }
 
-  #register(transaction: Transaction, others: readonly NodeRecord[]): OwnChange {
-    const { network } = this.#components;
+  /** It takes the place of the machine that was registered at its address. */
+  #newEntry(transaction: Transaction): Entry {
+    const { directory, network } = this.#components;
+    const others = directory.allIn(transaction);
     const registered = registeredAt(others, network.status().addresses);
+    if (registered !== undefined) deleteEntry(transaction, registered.id);
     const taken = new Set(others.filter((node) => node !== registered).map((node) => node.name));
+    const naming = registered ? namingInForce(registered) : { name: this.#options.name, labels: {} };
     const time = this.#now();
-    const record: NodeRecord = {
-      id: network.self,
-      kind: "peer",
-      name: uniqueNodeName(registered?.name ?? this.#options.name, network.self, taken),
-      labels: registered?.labels ?? {},
-      createdAt: time,
-      updatedAt: time,
-    };
-    transaction.put(nodesCollection, record.id, record);
-    if (registered !== undefined) handOver(transaction, registered, record.id);
-    return { kind: "added", record };
-  }
-
-  /**
-   * Both sides of a partition may assign the same name. The newer node takes another one; a node only ever renames
-   * itself.
-   */
-  #resolveNameConflict(
-    transaction: Transaction,
-    own: NodeRecord,
-    all: readonly NodeRecord[],
-  ): OwnChange | undefined {
-    const others = all.filter((node) => node.id !== own.id);
-    const holder = others.find((node) => node.name === own.name);
-    if (holder === undefined || seniority(own) < seniority(holder)) return undefined;
-    const name = uniqueNodeName(own.name, own.id, new Set(others.map((node) => node.name)));
-    const record = { ...own, name, updatedAt: this.#now() };
-    transaction.put(nodesCollection, own.id, record);
-    return { kind: "renamed", record, previous: own.name };
+    return toEntry(
+      { id: network.self, kind: "peer", createdAt: time, updatedAt: time },
+      { ...naming, name: uniqueNodeName(naming.name, network.self, taken) },
+    );
   }
 
   #announce(transaction: Transaction): void {
@@ -248,17 +250,11 @@ class SelfRegistration implements Service {
   }
 
   #ownRecord(): NodeRecord | undefined {
-    const { documents, network } = this.#components;
-    return documents.mesh.collection(nodesCollection).get(network.self);
+    const { directory, network } = this.#components;
+    return directory.get(network.self);
   }
 
   #now(): string {
     return new Date(this.#components.clock.now()).toISOString();
   }
-}
-
-/** Sort key: oldest roster entry first, entries made with an unset clock last, and ties broken by id. */
-function seniority(node: NodeRecord): string {
-  const isClockSet = node.createdAt >= EARLIEST_TIME;
-  return `${isClockSet ? 0 : 1} ${node.createdAt} ${node.id}`;
 }

@@ -22,7 +22,7 @@ import * as here from "./node-procedures.ts";
 import type { AppsPorts } from "./ports.ts";
 import { type AppOversight, appOversight } from "./problems/app-oversight.ts";
 import { type AppProblemSource, appProblemSource } from "./problems/problem-source.ts";
-import { repositoriesCollection, termsOf } from "./records.ts";
+import { repositoriesCollection } from "./records.ts";
 import { AppRegistry } from "./registry/app-registry.ts";
 import { appsBackupPart } from "./registry/backup-part.ts";
 import type { Requests } from "./requests.ts";
@@ -35,8 +35,6 @@ export interface AppsFeature extends Feature {
   readonly reservedHostNames: () => readonly string[];
   /** Renews the apps' CAs, as after a replacement of the mesh's root. Never rejects. @returns a message for each failure */
   readonly recertify: (password: string, call: CallContext) => Promise<readonly string[]>;
-  /** The keys of the labels by which apps choose their nodes. */
-  readonly labelKeys: () => readonly string[];
   readonly oversight: AppOversight;
   readonly clusterData: ClusterDataPort;
 }
@@ -113,7 +111,6 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     problems: { ...problems, current: () => [...problems.current(), ...volumes.findings()] },
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
-    labelKeys: () => labelKeysOf(registry),
     recertify: (password, call) => recertifyApps(components, password, call),
     services: [
       afterLoading([registry.file], registry),
@@ -127,13 +124,6 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       steps.service,
     ],
   };
-}
-
-function labelKeysOf(registry: AppRegistry): string[] {
-  return registry
-    .all()
-    .flatMap(({ labels, state }) => (labels === null || state === "deleted" ? [] : termsOf(labels)))
-    .map(({ key }) => key);
 }
 
 /** An app that cannot be certified now keeps its old CA, and its node reports that before it matters. */

@@ -36,7 +36,7 @@ it.each([
     mesh,
     nodes,
     logger,
-    roster: { update: vi.fn<LostNodesComponents["roster"]["update"]>() },
+    roster: { describeSelf: vi.fn<LostNodesComponents["roster"]["describeSelf"]>() },
     pins: { restoreReservation },
     parts: () => [],
   });

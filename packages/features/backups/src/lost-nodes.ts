@@ -32,7 +32,7 @@ export const takeOverLostNode = procedure({
 export interface LostNodesComponents {
   readonly mesh: WritableDocument;
   readonly nodes: Pick<FeatureContext["nodes"], "self">;
-  readonly roster: Pick<FeatureContext["roster"], "update">;
+  readonly roster: Pick<FeatureContext["roster"], "describeSelf">;
   readonly pins: Pick<PinRestores, "restoreReservation">;
   readonly parts: () => readonly BackupPart[];
   readonly logger: Logger;
@@ -71,11 +71,11 @@ export class LostNodes {
    * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name
    */
   async replaceWithSelf(nameOrId: string, correlationId: string): Promise<ReplacementResult> {
-    const { logger, mesh, nodes, parts, pins, roster } = this.#components;
+    const { logger, mesh, parts, pins, roster } = this.#components;
     const node = this.#get(nameOrId);
     const { displayName, labels, name } = node;
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
-    await roster.update(nodes.self, update, undefined, { correlationId });
+    await roster.describeSelf(update, { correlationId });
     await this.chooseSelf(name);
     if (this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
     const reservations = mesh.collection(lostReservationsCollection);

@@ -1,7 +1,8 @@
 import type { FeatureContext } from "@pi-controller/feature";
-import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { BackupPart, PartRestoreRequest, SavedNode } from "@pi-controller/feature/backup";
 import { LazyService, RecordLoader } from "@pi-controller/feature/lazy-service";
 import type { KeptCopy } from "@pi-controller/feature/old-card";
+import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import { accessDigest } from "./access-digest.ts";
@@ -52,6 +53,8 @@ export interface BackupsPorts
   readonly parts: () => readonly BackupPart[];
   /** Calls through the gateway, so that each change of a restore is authorized and audited. */
   readonly auditedCalls: PartRestoreRequest["calls"];
+  /** Changes those of users' edits of a node that would hide a lost node's name and labels. */
+  readonly makeWayFor: (node: NodeId, lost: SavedNode, call: CallContext) => Promise<void>;
   readonly keptCopy: KeptCopy;
   readonly pins: PinRestores;
   readonly clusterToBackUp: ClusterSource["inTurn"];

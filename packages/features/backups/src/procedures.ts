@@ -9,6 +9,7 @@ import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
 import {
+  lostNodesCollection,
   MESH,
   restorationCollection,
   restoreProgressCollection,
@@ -25,7 +26,7 @@ const FETCH_TIMEOUT_MS = 30_000;
 
 export interface BackupProceduresComponents
   extends BackupModules,
-    Pick<BackupsPorts, "auditedCalls" | "parts" | "signer" | "trust" | "withAuthority">,
+    Pick<BackupsPorts, "auditedCalls" | "makeWayFor" | "parts" | "signer" | "trust" | "withAuthority">,
     Pick<
       FeatureContext<typeof manifest>,
       "calls" | "clock" | "documents" | "events" | "membership" | "nodes" | "now"
@@ -70,6 +71,7 @@ function restoreProcedures({
   clock,
   documents,
   lostNodes,
+  makeWayFor,
   restore,
 }: BackupProceduresComponents): readonly Implementation[] {
   const continueRestore = async (call: CallContext): Promise<void> => {
@@ -82,6 +84,11 @@ function restoreProcedures({
     ),
     implement(contract.dismissRestore, async (_, call) => (await restore.load()).dismiss(call)),
     implement(contract.replaceLostNode, async (request, call) => {
+      const lost = documents.mesh
+        .collection(lostNodesCollection)
+        .all()
+        .find(({ name }) => name === request.lostNode);
+      if (lost !== undefined) await makeWayFor(request.node, lost, call);
       const result = await calls.call(takeOverLostNode, request, call);
       // The machine's own record may not have arrived yet.
       await documents.mesh.collection(successorsCollection).put(request.lostNode, { node: request.node });

@@ -1,7 +1,6 @@
 import type { Feature, MeshContext } from "@pi-controller/feature";
 import { type ResourceContext, ResourceStore, withResources } from "@pi-controller/feature/resources";
 import { deleterByName } from "@pi-controller/feature/signing";
-import { nodesCollection } from "@pi-controller/roster";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type Flag, type FlagSpec, flags } from "./contract/index.ts";
@@ -18,7 +17,10 @@ export interface FlagsFeature extends Feature {
 }
 
 export interface FlagsContext extends ResourceContext, Pick<MeshContext<typeof manifest>, "events"> {
-  readonly roster: { get(id: NodeId): { readonly value: FlagNode } };
+  readonly roster: {
+    get(id: NodeId): { readonly value: FlagNode };
+    observe(listener: () => void): Unsubscribe;
+  };
 }
 
 export interface FlagsPorts {
@@ -28,7 +30,7 @@ export interface FlagsPorts {
 
 /** Typed settings for users' programs, with overrides by node or label. */
 export function flagsFeature(context: FlagsContext, { endGrants }: FlagsPorts): FlagsFeature {
-  const { clock, documents, events, nodes, roster } = context;
+  const { clock, events, nodes, roster } = context;
   const store = new ResourceStore<FlagSpec, Flag>(context, flags, {
     show: flagView,
     async afterEdit({ after, name, revision }, call) {
@@ -46,7 +48,7 @@ export function flagsFeature(context: FlagsContext, { endGrants }: FlagsPorts): 
     clock,
     store,
     nodeOf: (id: NodeId = nodes.self) => roster.get(id).value,
-    observeLabels: (listener: () => void) => documents.mesh.collection(nodesCollection).observe(listener),
+    observeLabels: (listener: () => void) => roster.observe(listener),
   };
   return withResources([store], {
     procedures: [...readProcedures(components), ...writeProcedures(components)],

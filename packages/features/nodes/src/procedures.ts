@@ -8,15 +8,16 @@ import {
 } from "@pi-controller/procedures";
 import type { NodeUseCases, Revised } from "@pi-controller/roster";
 import type { Clock } from "@pi-controller/runtime";
-import type { NodeId, NodeView, NodeWear } from "@pi-controller/schema";
+import type { NodeId, NodeUpdate, NodeView, NodeWear } from "@pi-controller/schema";
 import { type EventLog, eventFilter } from "@pi-controller/telemetry";
 import * as contract from "./contract/index.ts";
+import { asStep } from "./naming.ts";
 
 /** Admission and revocation reach the roster through the enrolment use cases instead. */
-export type ServedNodes = Omit<
-  NodeUseCases,
-  "admit" | "all" | "apiOf" | "forget" | "lastMetrics" | "merge" | "observe" | "restoreMachine"
->;
+export interface ServedNodes
+  extends Pick<NodeUseCases, "get" | "list" | "mesh" | "metrics" | "register" | "remove"> {
+  update(id: NodeId, change: NodeUpdate, call: CallContext): Promise<unknown>;
+}
 
 export interface NodeProceduresComponents {
   readonly nodes: ServedNodes;
@@ -28,12 +29,10 @@ export interface NodeProceduresComponents {
   readonly activityOf?: (node: NodeId) => string | undefined;
   /** Supplies `MeshView.featuresInUse`. */
   readonly featuresInUse?: () => string[];
-  /** Runs before a node is renamed, and throws to prevent that. @returns a function that updates whatever uses the old name */
-  readonly prepareRename?: (node: NodeId, call: CallContext) => Promise<() => Promise<void>>;
 }
 
 export function nodeProcedures(components: NodeProceduresComponents): readonly Implementation[] {
-  const { activityOf, clock, events, featuresInUse, nodes, prepareRename, wear } = components;
+  const { activityOf, clock, events, featuresInUse, nodes, wear } = components;
   const withActivity = (node: NodeView): NodeView => {
     const activity = activityOf?.(node.id);
     return activity === undefined ? node : { ...node, activity };
@@ -47,18 +46,18 @@ export function nodeProcedures(components: NodeProceduresComponents): readonly I
       implement(contract.registerNode, async (registration, context) => {
         requireRevision("none", "The node", context);
         endDryRun(context);
-        const registered = await nodes.register(registration, requestOf(context));
-        context.tell?.({ isNew: registered.created });
-        return shown(registered, context);
+        const { created, value } = await nodes.register(registration, requestOf(context));
+        const { labels, name } = registration;
+        if (value.kind === "peer" && (name ?? labels) !== undefined)
+          await nodes.update(value.id, { name, labels }, asStep(context));
+        context.tell?.({ isNew: created });
+        return shown(nodes.get(value.id), context);
       }),
     ),
     implement(contract.getNode, ({ id }, context) => withActivity(shown(nodes.get(id), context))),
     implement(contract.updateNode, async ({ id, ...update }, context) => {
-      const isRenamed = update.name !== undefined && update.name !== nodes.get(id).value.name;
-      const follow = isRenamed ? await prepareRename?.(id, context) : undefined;
-      const updated = await nodes.update(id, update, context.ifMatch, requestOf(context));
-      await follow?.();
-      return shown(updated, context);
+      await nodes.update(id, update, context);
+      return shown(nodes.get(id), context);
     }),
     implement(contract.removeNode, ({ id }, context) =>
       nodes.remove(id, context.ifMatch, requestOf(context)),

@@ -2,42 +2,26 @@ import { isDeepStrictEqual } from "node:util";
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
-import { type CallContext, implement, withDryRun } from "@pi-controller/procedures";
-import { backgroundService, SerialQueue } from "@pi-controller/runtime";
-import type { Labels, NodeId } from "@pi-controller/schema";
+import { implement, withDryRun } from "@pi-controller/procedures";
+import { backgroundService } from "@pi-controller/runtime";
 import * as z from "zod";
 import * as contract from "./contract/index.ts";
 import type { TemplatesContext, TemplatesPorts } from "./ports.ts";
-import { signedLabelsCollection, templatesCollection } from "./records.ts";
-import type { SignedLabels } from "./signed-labels.ts";
+import { templatesCollection } from "./records.ts";
 import type { Templates } from "./templates.ts";
 
 export type { TemplatesPorts } from "./ports.ts";
 
 export interface TemplatesFeature extends Feature {
-  /** The labels that users have signed. Apps use them too, so they start earlier, as a feature of their own. */
-  readonly labels: Feature & { load(): Promise<Pick<SignedLabels, "adopt" | "has" | "observe">> };
   /** See `Follower.prepare`. Never rejects. */
   prepare(): Promise<void>;
   /** See `Follower.catchUp`. Never rejects. */
   catchUp(device: string): Promise<void>;
-  /** See `SignedLabels.signChanges`. Never rejects: a change that is not signed is listed with its template. */
-  signLabels(node: NodeId, before: Labels, typed: Labels, call: CallContext): Promise<void>;
 }
 
 /** Devices and rules for all nodes with a label. A mesh without templates loads none of their code. */
 export function templatesFeature(context: TemplatesContext, ports: TemplatesPorts): TemplatesFeature {
   const { documents, logger, state } = context;
-  const labels = new RecordLoader<SignedLabels>(
-    "signed labels",
-    {
-      logger,
-      published: () => documents.mesh.collection(signedLabelsCollection),
-      isStored: () => state.exists("signedLabels"),
-    },
-    async () => new (await import("./signed-labels.ts")).SignedLabels(context),
-  );
-  const labelling = new SerialQueue();
   const loader = new RecordLoader<Templates>(
     "node templates",
     {
@@ -45,11 +29,10 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
       published: () => documents.mesh.collection(templatesCollection),
       isStored: () => state.exists("templates"),
     },
-    async () => new (await import("./templates.ts")).Templates({ ...context, ...ports }, await labels.load()),
+    async () => new (await import("./templates.ts")).Templates({ ...context, ...ports }),
   );
   const started = Promise.withResolvers<void>();
   return {
-    labels: { services: [labels], load: () => labels.load() },
     services: [loader, backgroundService("node templates startup", async () => started.resolve())],
     procedures: [
       implement(contract.listTemplates, async () => ({ items: (await loader.ifUsed())?.list() ?? [] })),
@@ -63,7 +46,6 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
     ],
     signedRecords: [
       { kind: "node-template", list: async () => (await loader.ifUsed())?.signedRecords() ?? [] },
-      { kind: "node-label", list: async () => (await labels.ifUsed())?.signedRecords() ?? [] },
     ],
     conflicts: async () => (await loader.ifUsed())?.records.conflicts() ?? [],
     problems: { onRequest: async () => loader.loaded?.problems() ?? [] },
@@ -77,14 +59,6 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
       if (!state.exists("instances")) return;
       await started.promise;
       await (await loader.ifUsed())?.catchUp(device).catch(() => undefined);
-    },
-    async signLabels(node, before, typed, call) {
-      const specs = (await loader.ifUsed())?.specs() ?? [];
-      const keys = [...specs.flatMap((spec) => Object.keys(spec.labels)), ...ports.otherLabelKeys()];
-      if (keys.length === 0 && (await labels.ifUsed()) === undefined) return;
-      await labelling
-        .run(async () => (await labels.load()).signChanges({ node, before, typed }, keys, call))
-        .catch((error: unknown) => logger.warn({ error, node }, "Could not sign a node's labels"));
     },
   };
 }

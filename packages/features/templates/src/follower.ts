@@ -10,7 +10,6 @@ import { inLabelSyntax, MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contr
 import { prefixAmong } from "./names.ts";
 import type { TemplatesComponents } from "./ports.ts";
 import { instancesCollection, madeInstanceSchema, type TemplateRecord } from "./records.ts";
-import type { SignedLabels } from "./signed-labels.ts";
 import { follows, isListed, type NodeLabels } from "./targets.ts";
 import { digestOf, specOf, stampOf } from "./template.ts";
 
@@ -42,7 +41,6 @@ const CATCH_UP_WITHIN_MS = 30_000;
 
 export interface FollowerComponents extends TemplatesComponents {
   readonly accepted: () => readonly TemplateRecord[];
-  readonly labels: Pick<SignedLabels, "adopt" | "of">;
   readonly records: Pick<VersionedCollection<TemplateRecord>, "problemOf" | "unverified">;
   readonly statuses: NodeStatuses;
 }
@@ -124,7 +122,7 @@ export class Follower {
   }
 
   #ownLabels(): NodeLabels {
-    const own = this.#components.labels.of(this.#components.nodes.self);
+    const own = this.#components.labels.labelsOf(this.#components.nodes.self);
     return { ...own, first: { ...this.#cardLabels, ...own.first } };
   }
 

@@ -11,13 +11,6 @@ export const manifest = defineManifest({
       whenFull: "refuse",
       ifLost: "the node templates are read from the mesh's shared data again",
     },
-    signedLabels: {
-      name: "signed-labels.json",
-      // Restoring a template signs them again.
-      backup: { part: "node-templates" },
-      whenFull: "spill",
-      ifLost: "the signed labels are read from the mesh's shared data again",
-    },
     /** What each template has made on this node. */
     instances: {
       name: "template-instances.json",

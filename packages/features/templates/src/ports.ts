@@ -1,11 +1,12 @@
 // What templates need from other features. `peer/src/wiring/home.ts` connects it.
 import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { Requester } from "@pi-controller/procedures";
+import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
-import type { Labels } from "@pi-controller/schema";
+import type { Labels, NodeId } from "@pi-controller/schema";
 import type { Entry } from "./contract/index.ts";
 import type { manifest } from "./manifest.ts";
+import type { NodeLabels } from "./targets.ts";
 
 export type TemplatesContext = Pick<
   FeatureContext<typeof manifest>,
@@ -18,7 +19,6 @@ export type TemplatesContext = Pick<
   | "nodes"
   | "now"
   | "random"
-  | "roster"
   | "signatures"
   | "state"
   | "trust"
@@ -118,7 +118,23 @@ export interface RuleInstances extends Instances<RuleInstance> {
   rename(name: string, renamings: readonly Renaming[], author: Author): Promise<void>;
 }
 
+/** The nodes' labels, and who vouches for them. */
+export interface LabelsPort {
+  /** It lacks the labels on the node's card, which only that node can trust. */
+  labelsOf(node: NodeId): NodeLabels;
+  /** Signs labels as the caller. Null removes one. @throws MeshError PERMISSION_DENIED */
+  confirm(
+    node: NodeId,
+    confirmed: { readonly labels: Readonly<Record<string, string | null>> },
+    call: CallContext,
+  ): Promise<void>;
+  /** Takes in the changes that have arrived. */
+  adopt(): Promise<void>;
+  observe(listener: () => void): Unsubscribe;
+}
+
 export interface TemplatesPorts {
+  readonly labels: LabelsPort;
   readonly devices: () => Promise<DeviceInstances>;
   readonly rules: () => Promise<RuleInstances>;
   /** Calls back when this node's labels, devices or rules may have changed. */
@@ -127,8 +143,6 @@ export interface TemplatesPorts {
   readonly rulesStarted: () => Promise<void>;
   /** The labels on this node's card. */
   readonly cardLabels: () => Promise<Labels>;
-  /** The keys of the labels by which other features choose nodes. Their changes are signed too. */
-  readonly otherLabelKeys: () => readonly string[];
   /** Whether this node is replacing another one right now. */
   readonly isTakingOver: () => boolean;
 }

@@ -1,20 +1,23 @@
 // The state of a template on each node, and what is wrong with it.
 import type { NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
-import type { Labels, NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import { inLabelSyntax, labelText, type Template, type TemplateNode } from "./contract/index.ts";
-import type { TemplatesContext } from "./ports.ts";
+import type { LabelsPort, TemplatesContext } from "./ports.ts";
 import { instancesCollection, type TemplateRecord } from "./records.ts";
-import type { LabelChange, SignedLabels } from "./signed-labels.ts";
-import { contradictedKey, isExcluded, isListed, isVouchedFor, type NodeLabels } from "./targets.ts";
+import { isExcluded, isListed, isVouchedFor, type LabelChange } from "./targets.ts";
 import { specOf, stampOf } from "./template.ts";
 
 export interface ProgressComponents extends Pick<TemplatesContext, "documents" | "membership" | "nodes"> {
-  readonly labels: Pick<SignedLabels, "of">;
+  readonly labels: Pick<LabelsPort, "labelsOf">;
   readonly statuses: NodeStatuses;
 }
 
 const MAX_NAMED_NODES = 5;
+const UNSIGNED = {
+  state: "unsigned",
+  problem: "No user has signed the last change of its labels. Check them, and save the template again",
+} as const;
 
 /** @param confirmed the labels that are signed with it. They count even if they are not stored, as in a dry run */
 export function viewOf(
@@ -56,24 +59,15 @@ function stateAt(
   const status = statuses.of(node, record.name, stampOf(record));
   if (spec === undefined) return isFollowing ? status : undefined;
   const selector = inLabelSyntax(spec.labels);
-  const own = labels.of(node);
+  const own = labels.labelsOf(node);
   if (!isListed(selector, own)) {
     if (!isFollowing) return undefined;
     if (status.state !== "applied") return status;
-    return isExcluded(selector, own) ? { state: "pending" } : unsigned(selector, own);
+    return isExcluded(selector, own) ? { state: "pending" } : UNSIGNED;
   }
   // Only the node knows the labels on its card.
   const mayFollow = isFollowing ? !isExcluded(selector, own) : isVouchedFor(selector, own);
-  return mayFollow || status.state === "failed" ? status : unsigned(selector, own);
-}
-
-function unsigned(selector: Labels, labels: NodeLabels): Pick<TemplateNode, "problem" | "state"> {
-  const key = contradictedKey(selector, labels);
-  const remedy =
-    key === undefined
-      ? "Check them, and save the template again"
-      : `A user had signed ${labelText(key, labels.signed(key))}. Set that again, and then make your change`;
-  return { state: "unsigned", problem: `No user has signed the last change of its labels. ${remedy}` };
+  return mayFollow || status.state === "failed" ? status : UNSIGNED;
 }
 
 /** One for the whole template, because a wrong entry fails on all its nodes. */

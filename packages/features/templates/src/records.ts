@@ -1,6 +1,6 @@
 import { defineCollection } from "@pi-controller/document";
 import { lineageField } from "@pi-controller/feature/lineage";
-import { dnsLabelSchema, nodeIdSchema } from "@pi-controller/schema";
+import { dnsLabelSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { MAX_TEMPLATE_ENTRIES } from "./contract/index.ts";
 
@@ -20,22 +20,6 @@ export const templatesCollection = defineCollection({
   name: "node-templates",
   backup: { part: "node-templates" },
   schema: templateRecordSchema,
-});
-
-/** One label of one node, as a user has set it. The roster's labels are not signed, so any member can change those. */
-export const signedLabelSchema = z.object({
-  node: nodeIdSchema,
-  key: z.string().max(317),
-  /** In Kubernetes syntax. Null if the label was removed. */
-  value: z.string().max(63).nullable(),
-  ...signed,
-});
-export type SignedLabel = z.infer<typeof signedLabelSchema>;
-
-export const signedLabelsCollection = defineCollection({
-  name: "signed-labels",
-  backup: { part: "node-templates" },
-  schema: signedLabelSchema,
 });
 
 /** An edit that has failed halfway leaves both the old and the new entries. */

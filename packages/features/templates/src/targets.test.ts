@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { follows, labelsToSign, type NodeLabels, verdictOn } from "./targets.ts";
+import { follows, labelsToSign, type NodeLabels } from "./targets.ts";
 
 const LAB = { room: "lab" };
 
@@ -16,19 +16,6 @@ describe("a node that does not follow a template yet", () => {
     ["ignores a token's label that a user has removed", node(LAB, LAB, { room: null }), false],
   ])("%s", (_title, labels, expected) => {
     expect(follows(LAB, labels, undefined)).toBe(expected);
-  });
-});
-
-describe("a label that an app asks for", () => {
-  it.each([
-    ["is given by a token", node({}, LAB), "lab", true],
-    ["is given by a signature, with any value", node({}, {}, LAB), undefined, true],
-    ["is not given by the roster", node(LAB), "lab", undefined],
-    ["is not given by a token with another value", node({}, LAB), "hall", undefined],
-    ["is taken away by a signed removal", node(LAB, LAB, { room: null }), undefined, false],
-    ["is taken away by another signed value", node(LAB, LAB, { room: "hall" }), "lab", false],
-  ])("%s", (_title, labels, value, expected) => {
-    expect(verdictOn(labels, "room", value)).toBe(expected);
   });
 });
 
@@ -52,8 +39,12 @@ describe("saving a template", () => {
     ["signs a label that is only in the roster", node(LAB), [["room", "lab"]]],
     ["signs nothing for a token's label", node(LAB, LAB), []],
     ["signs nothing for an unrelated node", node({ room: "attic" }), []],
-    ["signs another value as a removal", node({ room: "attic" }, LAB), [["room", null]]],
+    ["leaves another value than the token's alone", node({ room: "attic" }, LAB), []],
   ])("%s", (_title, labels, expected) => {
     expect(labelsToSign(LAB, labels, false)).toEqual(expected);
+  });
+
+  it("signs another value as a removal if the node still follows the template", () => {
+    expect(labelsToSign(LAB, node({ room: "attic" }), true)).toEqual([["room", null]]);
   });
 });

@@ -7,7 +7,6 @@ import {
   setTemplate,
   type TemplateSpec,
 } from "./contract/index.ts";
-import { signedLabelsCollection } from "./records.ts";
 import { startLab } from "./testing/lab.ts";
 
 const name = "bench";
@@ -31,7 +30,7 @@ describeResourceContract("a node template", async () => {
 });
 
 async function startWith(entries: Partial<TemplateSpec> = { devices: [{ name: "led" }] }) {
-  const { bench, mesh } = await startLab();
+  const { bench, mesh, sign } = await startLab();
   const save = (changed: Partial<TemplateSpec> = entries) =>
     mesh.call(setTemplate, { name, labels, prune: true, ...changed });
   const states = async () => {
@@ -41,9 +40,10 @@ async function startWith(entries: Partial<TemplateSpec> = { devices: [{ name: "l
   /** As a user does. */
   const label = async (node: string, before: typeof labels | {}, after: typeof before) => {
     await mesh.describe(node, { labels: after });
-    await mesh.run(
-      mesh.peer("a").features.templates.signLabels(mesh.node(node).id, before, after, mesh.caller()),
-    );
+    sign(mesh.node(node).id, {
+      ...Object.fromEntries(Object.keys(before).map((key) => [key, null])),
+      ...after,
+    });
     await mesh.clock.advance(SETTLE_MS);
   };
   await save();
@@ -65,10 +65,7 @@ describe("a template's labels", () => {
 
   it("ignores a label that a member has written without a signature", async () => {
     const { bench, mesh, states } = await startWith();
-    const { id: node } = mesh.node("c");
     await mesh.describe("c", { labels });
-    const forged = { node, key: "room", value: "lab", version: 1, signature: "forged" };
-    await mesh.node("a").documents.mesh.collection(signedLabelsCollection).put(`${node}/room`, forged);
     await mesh.restart("c");
     expect(await states()).toEqual(["b applied", "c unsigned"]);
     expect(bench("c").steps).toEqual([]);
@@ -98,27 +95,6 @@ describe("a template's labels", () => {
     ]);
     expect(await states()).toEqual(["b applied", "c unsigned"]);
     expect((await mesh.call(getTemplate, { name })).devices).toEqual([{ name: "led" }]);
-  });
-
-  it("overrides no label that a user has signed differently when it is saved", async () => {
-    const { bench, label, mesh, save, states } = await startWith();
-    await label("c", {}, { room: "attic" });
-    await mesh.describe("b", { labels: {} });
-    await mesh.describe("c", { labels });
-    expect((await save()).nodes).toMatchObject([
-      { problem: expect.stringContaining("signed room=lab") },
-      { problem: expect.stringContaining("signed room=attic") },
-    ]);
-    expect(await states()).toEqual(["b unsigned", "c unsigned"]);
-    expect([bench("b").steps, bench("c").steps]).toEqual([["save b-led"], []]);
-  });
-
-  it("takes a user's change of a signed label that no template used at the time", async () => {
-    const { label, mesh, save, states } = await startWith();
-    await mesh.call(deleteTemplate, { name });
-    await label("b", labels, { room: "attic" });
-    await save({ labels: { room: "attic" } });
-    expect(await states()).toEqual(["b applied"]);
   });
 
   it("stops the devices and deletes none when a user removes one", async () => {

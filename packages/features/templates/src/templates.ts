@@ -24,21 +24,14 @@ import { type ProgressComponents, problemsOf, viewOf } from "./progress.ts";
 import {
   instancesCollection,
   MAX_CONTENT_LENGTH,
-  type SignedLabel,
   type TemplateRecord,
   templateRecordSchema,
   templatesCollection,
 } from "./records.ts";
-import type { LabelChange, SignedLabels } from "./signed-labels.ts";
-import { labelsToSign } from "./targets.ts";
+import { type LabelChange, labelsToSign } from "./targets.ts";
 import { digestOf, sequencesOf, specOf } from "./template.ts";
 
 export const templatesFormat = stateMap(templateRecordSchema);
-
-interface SignedChange {
-  readonly labels: readonly SignedLabel[];
-  readonly record: TemplateRecord;
-}
 
 /** How long a change waits for the nodes that are up, before it answers that they are pending. */
 const APPLIED_WITHIN_MS = 5_000;
@@ -48,18 +41,18 @@ const POLL_MS = 100;
 export class Templates implements Service {
   readonly name = "node templates";
   readonly records: VersionedCollection<TemplateRecord>;
-  readonly #components: TemplatesComponents & ProgressComponents & { readonly labels: SignedLabels };
+  readonly #components: TemplatesComponents & ProgressComponents;
   readonly #file: StateMap<TemplateRecord>;
   readonly #follower: Follower;
   readonly #writes = new SerialQueue();
   readonly #subscriptions = new Subscriptions();
 
-  constructor(components: TemplatesComponents, labels: SignedLabels) {
+  constructor(components: TemplatesComponents) {
     const { calls, state } = components;
     const follow = (): void => this.#follower.trigger();
     this.#file = state.open("templates", templatesFormat);
     const statuses = new NodeStatuses(components, templatesCollection);
-    this.#components = { ...components, labels, statuses };
+    this.#components = { ...components, statuses };
     this.records = new VersionedCollection(components, {
       kind: "node-template",
       collection: templatesCollection,
@@ -92,7 +85,6 @@ export class Templates implements Service {
     this.#follower = new Follower({
       ...components,
       accepted: () => this.#file.values(),
-      labels,
       records: this.records,
       statuses,
     });
@@ -174,8 +166,8 @@ export class Templates implements Service {
       const changes = this.#unsignedLabels(request);
       for (const { node } of changes)
         demand(call.requester, { verb: "update", resource: "nodes", name: node });
-      const signed = await this.#sign({ name, content }, changes, call);
-      return [dryRun ? signed.record : await this.#store(signed, call), changes] as const;
+      const signed = await this.#sign({ name, content }, call);
+      return [dryRun ? signed : await this.#store(signed, changes, call), changes] as const;
     });
     return dryRun ? viewOf(this.#components, record, confirmed) : this.#onceApplied(record, call, confirmed);
   }
@@ -187,7 +179,7 @@ export class Templates implements Service {
     if (rules.length > 0) demand(call.requester, { verb: "delete", resource: "rules" });
     return this.#onceApplied(
       await this.#writes.run(async () =>
-        this.#store(await this.#sign({ name, content: null }, [], call), call),
+        this.#store(await this.#sign({ name, content: null }, call), [], call),
       ),
       call,
     );
@@ -231,30 +223,33 @@ export class Templates implements Service {
     const selector = inLabelSyntax(labels);
     return nodes.all().flatMap((node) => {
       const isFollowing = documents.node(node).collection(instancesCollection).get(name) !== undefined;
-      return labelsToSign(selector, this.#components.labels.of(node), isFollowing).map(([key, value]) => ({
-        node,
-        key,
-        value,
-      }));
+      return labelsToSign(selector, this.#components.labels.labelsOf(node), isFollowing).map(
+        ([key, value]) => ({
+          node,
+          key,
+          value,
+        }),
+      );
     });
   }
 
-  async #sign(
-    draft: Pick<TemplateRecord, "content" | "name">,
-    changes: readonly LabelChange[],
-    call: CallContext,
-  ): Promise<SignedChange> {
+  #sign(draft: Pick<TemplateRecord, "content" | "name">, call: CallContext): Promise<TemplateRecord> {
     const { name } = draft;
     this.records.requireRevision(name, `The node template ${name}`, call);
-    const labels = await this.#components.labels.sign(changes, call);
-    const record = await this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
-    return { labels, record };
+    return this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
   }
 
-  async #store({ labels, record }: SignedChange, call: CallContext): Promise<TemplateRecord> {
+  async #store(
+    record: TemplateRecord,
+    confirmed: readonly LabelChange[],
+    call: CallContext,
+  ): Promise<TemplateRecord> {
     endDryRun(call);
     call.beginChange?.();
-    await this.#components.labels.store(labels);
+    for (const [node, changes] of Map.groupBy(confirmed, (change) => change.node)) {
+      const labels = Object.fromEntries(changes.map(({ key, value }) => [key, value]));
+      await this.#components.labels.confirm(node, { labels }, call);
+    }
     await this.records.keep(record);
     await this.records.publish(record.name);
     return record;

@@ -1,6 +1,6 @@
 import type { Feature, MeshContext } from "@pi-controller/feature";
 import { implement, pollState, type Requester } from "@pi-controller/procedures";
-import { announcementsCollection, labelMatcher, nodesCollection } from "@pi-controller/roster";
+import { announcementsCollection, labelMatcher } from "@pi-controller/roster";
 import { RecentMap, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId, type NodeView } from "@pi-controller/schema";
 import {
@@ -71,7 +71,7 @@ export function topologyFeature(context: TopologyContext, { flags, locks }: Topo
     const subscriptions = new Subscriptions();
     subscriptions.add(
       membership.observe(listener),
-      documents.mesh.collection(nodesCollection).observe(listener),
+      roster.observe(listener),
       documents.mesh.collection(announcementsCollection).observe(listener),
       locks.observe(listener),
       flags.observe(listener),

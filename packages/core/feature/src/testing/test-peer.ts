@@ -5,7 +5,7 @@ import { type SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simu
 import { createOperations } from "@pi-controller/operations";
 import { manifest as operationsManifest } from "@pi-controller/operations/manifest";
 import { Dispatcher, type MeshNodes } from "@pi-controller/procedures";
-import { announcementsCollection, boardsCollection, nodesCollection } from "@pi-controller/roster";
+import { announcementsCollection, boardsCollection } from "@pi-controller/roster";
 import { manifest as rosterManifest } from "@pi-controller/roster/manifest";
 import {
   backgroundService,
@@ -17,7 +17,7 @@ import {
   stopAll,
   ulidFactory,
 } from "@pi-controller/runtime";
-import { type Manifest, type MembershipState, type NodeId, siteOf } from "@pi-controller/schema";
+import type { Manifest, MembershipState, NodeId } from "@pi-controller/schema";
 import { Events } from "@pi-controller/telemetry";
 import type { Feature, FeatureContext, MeshContext } from "../index.ts";
 import { directoryDisk, StateStore } from "../state/index.ts";
@@ -212,7 +212,7 @@ export class TestPeer<Each extends Features> {
       membership,
       roster,
       boardOf: (id) => documents.node(id).collection(boardsCollection).get(id)?.board,
-      siteOf: (id) => siteOf(documents.mesh.collection(nodesCollection).get(id)),
+      siteOf: (id) => roster.siteOf(id),
       apiUrlsOf: (id) => documents.mesh.collection(announcementsCollection).get(id)?.apiUrls ?? [],
       documents,
       documentSync: {

@@ -4,10 +4,12 @@ import {
   announcementsCollection,
   boardsCollection,
   createNodes,
+  NodeDirectory,
   type NodesComponents,
   type NodeUseCases,
   nodesCollection,
 } from "@pi-controller/roster";
+import type { Logger } from "@pi-controller/runtime";
 import {
   type Board,
   type Labels,
@@ -59,8 +61,8 @@ export async function describeNode(node: TestNode, description: NodeDescription)
     await announcements.put(id, { id, addresses: [], apiUrls: [], version: VERSION, protocol: PROTOCOL });
 }
 
-interface RosterComponents
-  extends Pick<NodesComponents, "clock" | "documents" | "events" | "logger" | "network"> {
+interface RosterComponents extends Pick<NodesComponents, "clock" | "documents" | "events" | "network"> {
+  readonly logger: Logger;
   readonly membership: MeshNodes;
   /** When a node entered its state, as Unix time in ms. */
   readonly stateSinceMs: (node: NodeId) => number;
@@ -69,16 +71,17 @@ interface RosterComponents
 
 export function createTestRoster(components: RosterComponents, self: TestNode): NodeUseCases {
   const { clock, membership, nodeOf, stateSinceMs } = components;
-  const entries = components.documents.mesh.collection(nodesCollection);
+  const directory = new NodeDirectory(components);
   const received = (sample: MetricsSample | undefined) =>
     sample && { sample, receivedAtMs: clock.monotonic() };
   return createNodes(
     {
       ...components,
+      directory,
       members: { has: (id) => membership.all().includes(id) },
       membership: {
         localHealth: () => 0,
-        isRemote: (id) => siteOf(entries.get(id)) !== siteOf(entries.get(self.id)),
+        isRemote: (id) => siteOf(directory.get(id)) !== siteOf(directory.get(self.id)),
         member: (id) => ({
           id,
           state: membership.stateOf(id),

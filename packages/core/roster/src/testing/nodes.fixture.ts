@@ -6,6 +6,8 @@ import { Emitter, seededRandom, silentLogger, type Unsubscribe } from "@pi-contr
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { Board, Labels, NodeId } from "@pi-controller/schema";
 import { EventLog, Events, MetricsExchange } from "@pi-controller/telemetry";
+import { NodeDirectory } from "../directory.ts";
+import type { Entry } from "../entries.ts";
 import { manifest } from "../manifest.ts";
 import { createMeshWatch } from "../mesh-watch.ts";
 import { createNodes } from "../nodes.ts";
@@ -41,6 +43,8 @@ interface PeerOptions {
 
 /** The address of a peer that belongs to no mesh. */
 export const PENDING_ADDRESS = "127.0.0.77";
+
+const ownEntries = new WeakMap<SimulatedDisk, Entry>();
 
 export type FixturePeer = Awaited<ReturnType<typeof startPeer>>;
 
@@ -112,14 +116,22 @@ async function startPeer(
     },
     { bootEpoch: 1 },
   );
-  const roster = createRoster({ documents, members, membership, addressBook, metrics, logger }, { self: id });
+  const ownEntryFile = {
+    read: async () => ownEntries.get(disk),
+    set: async (entry: Entry) => void ownEntries.set(disk, entry),
+  };
+  const directory = new NodeDirectory({ documents, logger, ownEntryFile });
+  const roster = createRoster(
+    { directory, documents, members, membership, addressBook, metrics, logger },
+    { self: id },
+  );
   const watch = createMeshWatch(
     { ...components, membership, documents, events, nameOf: (node) => roster.nameOf(node) },
     { self: id },
   );
   const name = options.name ?? "raspberrypi";
   const registration = selfRegistration(
-    { ...components, documents, events, board: async () => board },
+    { ...components, directory, documents, events, board: async () => board },
     {
       name,
       firstLabels: async () => options.firstLabels ?? {},
@@ -132,6 +144,7 @@ async function startPeer(
     {
       ...components,
       addressBook,
+      directory,
       discovery: undefined,
       documents,
       members,
@@ -186,6 +199,11 @@ export class Fixture {
     this.peers.push(peer);
     await this.run(50);
     return peer;
+  }
+
+  /** Gives a peer the data of a release that kept no own entry. */
+  loseOwnEntry({ disk }: FixturePeer): void {
+    ownEntries.delete(disk);
   }
 
   /** Connects everyone with everyone. */

@@ -18,6 +18,7 @@ import * as z from "zod";
 
 export * from "./clock.ts";
 export * from "./location.ts";
+export * from "./naming.ts";
 export * from "./replacement.ts";
 export * from "./texts.ts";
 export * from "./time-zone.ts";
@@ -83,7 +84,7 @@ export const getNode = procedure({
 export const updateNode = procedure({
   name: "nodes.update",
   summary: "Change the name or the labels of a node",
-  description: "Omitted fields keep their values.",
+  description: "Omitted fields keep their values. It needs a login that can sign, so not a JWT.",
   input: z.strictObject({ ...nodeInputSchema.shape, ...nodeUpdateSchema.shape }),
   output: nodeViewSchema,
   returns: "The changed node",

@@ -1,3 +1,4 @@
+import type { CallContext } from "@pi-controller/procedures";
 import type { RequestContext, Revised } from "@pi-controller/roster";
 import {
   type Labels,
@@ -63,10 +64,9 @@ export class MemoryNodes implements ServedNodes {
   async update(
     id: NodeId,
     update: NodeUpdate,
-    ifMatch: readonly string[] | undefined,
-    context: RequestContext,
+    { correlationId, ifMatch }: Pick<CallContext, "correlationId" | "ifMatch">,
   ) {
-    this.contexts.push(context);
+    this.contexts.push({ correlationId });
     await this.gate;
     const { value } = this.#expect(id, ifMatch);
     const { name = value.name, labels = value.labels } = update;

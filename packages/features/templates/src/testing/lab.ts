@@ -1,12 +1,12 @@
 // Templates on a test mesh. The real devices and rules are in `test/integration/templates.test.ts`.
-import "../signed-labels.ts";
 import "../templates.ts";
 import { TestMesh } from "@pi-controller/feature/testing";
+import { Emitter } from "@pi-controller/runtime";
 import { defineManifest, MeshError, writableByOperators } from "@pi-controller/schema";
 import type { Entry } from "../contract/index.ts";
 import { templatesFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
-import type { Instance, TemplatesPorts } from "../ports.ts";
+import type { Instance, LabelsPort, TemplatesPorts } from "../ports.ts";
 
 const others = defineManifest({
   name: "home",
@@ -28,7 +28,7 @@ class Bench {
   isTakingOver = false;
   rulesStarted = Promise.resolve();
 
-  ports(): TemplatesPorts {
+  ports(): Omit<TemplatesPorts, "labels"> {
     const shared = {
       has: async (name: string) => this.held.has(name),
       isTaken: async () => false,
@@ -72,7 +72,6 @@ class Bench {
       }),
       observeNode: () => () => {},
       rulesStarted: () => this.rulesStarted,
-      otherLabelKeys: () => [],
       cardLabels: async () => ({}),
       isTakingOver: () => this.isTakingOver,
     };
@@ -87,13 +86,30 @@ export async function startLab() {
     benches.set(id, bench);
     return bench;
   };
+  const signed = new Map<string, string | null>();
+  const changes = new Emitter<void>((error) => {
+    throw error;
+  });
+  function sign(node: string, labels: Readonly<Record<string, string | null>>): void {
+    for (const [key, value] of Object.entries(labels)) signed.set(`${node}/${key}`, value);
+    changes.emit();
+  }
   const mesh = new TestMesh({
     manifests: [manifest, others],
     features(context) {
-      const templates = templatesFeature(context, benchOf(context.nodes.self).ports());
-      return { labels: templates.labels, templates };
+      const labels: LabelsPort = {
+        labelsOf: (node) => ({
+          listed: context.roster.all().find(({ id }) => id === node)?.labels ?? {},
+          first: {},
+          signed: (key) => signed.get(`${node}/${key}`),
+        }),
+        confirm: async (node, confirmed) => sign(node, confirmed.labels),
+        adopt: async () => {},
+        observe: (listener) => changes.on(listener),
+      };
+      return { templates: templatesFeature(context, { ...benchOf(context.nodes.self).ports(), labels }) };
     },
   });
   await mesh.add("a", { name: "b", labels: { room: "lab" } }, "c");
-  return { mesh, bench: (name: string) => benchOf(mesh.node(name).id) };
+  return { mesh, sign, bench: (name: string) => benchOf(mesh.node(name).id) };
 }

@@ -1,7 +1,6 @@
 import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
 import { followedFormat } from "../follower.ts";
 import type { manifest } from "../manifest.ts";
-import { signedLabelsFormat } from "../signed-labels.ts";
 import { templatesFormat } from "../templates.ts";
 
 const signed = { version: 1, signature: "signed" };
@@ -10,10 +9,6 @@ export const stateSamples: StateSamples<typeof manifest> = {
   templates: stateSample(templatesFormat, [
     { name: "bench", content: JSON.stringify({ name: "bench", labels: { room: "lab" } }), ...signed },
     { name: "desk", content: null, ...signed },
-  ]),
-  signedLabels: stateSample(signedLabelsFormat, [
-    { node: "12D3KooWNode000001", key: "room", value: "lab", ...signed },
-    { node: "12D3KooWNode000002", key: "room", value: null, ...signed },
   ]),
   instances: stateSample(followedFormat, [
     {

@@ -1,0 +1,148 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Documents, Transaction } from "@pi-controller/document";
+import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
+import { MAX_LABELS, type NodeId, type NodeRecord, type NodeView } from "@pi-controller/schema";
+import { displayNamesCollection, nodesCollection } from "./collections.ts";
+import { type Entry, type Naming, namingOf, revisionOf, splitLabels, uniqueNodeName } from "./entries.ts";
+import type { EditsPort, OwnEntryFile } from "./ports.ts";
+
+/** Earlier times come from an unset clock: a Pi without a battery starts in 1970, and would be older than all others. */
+const EARLIEST_TIME = "2025";
+
+export type NamedNode = NodeRecord & Pick<NodeView, "displayName" | "labelTexts">;
+
+export function namingInForce({ displayName, labelTexts, labels, name }: NamedNode): Naming {
+  return { name, displayName, labels: { ...labels, ...labelTexts } };
+}
+
+export interface NodeDirectoryComponents {
+  readonly documents: Pick<Documents, "mesh">;
+  readonly logger: Logger;
+  /** Without it, this node keeps its entry only while it runs. */
+  readonly ownEntryFile?: OwnEntryFile | undefined;
+}
+
+/** The names and labels that are in force: each node's entry, with users' signed edits on top. See DESIGN.md. */
+export class NodeDirectory {
+  readonly #components: NodeDirectoryComponents;
+  readonly #changed: Emitter<void>;
+  #edits: EditsPort | undefined;
+  #own: Entry | undefined;
+  #nodes: ReadonlyMap<NodeId, NamedNode> | undefined;
+
+  constructor(components: NodeDirectoryComponents) {
+    const { documents, logger } = components;
+    this.#components = components;
+    this.#changed = new Emitter((error) => logger.error({ error }, "A listener for nodes failed"));
+    // Before any other listener, so that none reads an outdated list.
+    documents.mesh.collection(nodesCollection).observe(() => this.#invalidate());
+    documents.mesh.collection(displayNamesCollection).observe(() => this.#invalidate());
+  }
+
+  /** This node's entry, once it has stopped taking it from the mesh document. */
+  get own(): Entry | undefined {
+    return this.#own;
+  }
+
+  async loadOwn(self: NodeId): Promise<void> {
+    const { logger, ownEntryFile } = this.#components;
+    const entry = await ownEntryFile?.read().catch((error: unknown) => {
+      logger.warn({ error }, "Could not read this node's first name and labels");
+      return undefined;
+    });
+    if (entry?.record.id !== self) return;
+    this.#own = entry;
+    this.#invalidate();
+  }
+
+  async keepOwn(entry: Entry): Promise<void> {
+    const isChanged = !isDeepStrictEqual(entry, this.entryOf(entry.record.id));
+    this.#own = entry;
+    if (isChanged) this.#invalidate();
+    await this.#components.ownEntryFile?.set(entry);
+  }
+
+  /** Call it once, before anything starts. */
+  follow(edits: EditsPort): void {
+    this.#edits = edits;
+    edits.observe(() => this.#invalidate());
+  }
+
+  observe(listener: () => void): Unsubscribe {
+    return this.#changed.on(listener);
+  }
+
+  /** Also those that are not listed. */
+  all(): NamedNode[] {
+    return [...this.#index().values()];
+  }
+
+  get(id: NodeId): NamedNode | undefined {
+    return this.#index().get(id);
+  }
+
+  /** Like `all`, with the entries that the transaction has added or deleted. */
+  allIn(transaction: Transaction): NamedNode[] {
+    return transaction.all(nodesCollection).map((record) => this.get(record.id) ?? record);
+  }
+
+  entryOf(id: NodeId): Entry | undefined {
+    if (this.#own?.record.id === id) return this.#own;
+    const { mesh } = this.#components.documents;
+    const record = mesh.collection(nodesCollection).get(id);
+    const display = mesh.collection(displayNamesCollection).get(id);
+    return record?.id === id ? { record, ...(display && { display }) } : undefined;
+  }
+
+  /** A node's name and labels before any edit. */
+  firstOf(id: NodeId): Naming | undefined {
+    const entry = this.entryOf(id);
+    return entry && namingOf(entry);
+  }
+
+  revisionOf(node: NamedNode): string {
+    return this.#edits?.revisionOf(node.id) ?? revisionOf(node);
+  }
+
+  #invalidate(): void {
+    this.#nodes = undefined;
+    this.#changed.emit();
+  }
+
+  /** The two sides of a partition may give out the same name. All but one of those nodes are shown with a suffix. */
+  #index(): ReadonlyMap<NodeId, NamedNode> {
+    if (this.#nodes !== undefined) return this.#nodes;
+    const published = this.#components.documents.mesh.collection(nodesCollection).all();
+    const ids = new Set([...published, ...(this.#own ? [this.#own.record] : [])].map(({ id }) => id));
+    const ranked = [...ids].flatMap((id) => this.#read(id) ?? []);
+    const taken = new Set<string>();
+    for (const { node } of ranked.toSorted((one, other) => (one.rank < other.rank ? -1 : 1))) {
+      node.name = uniqueNodeName(node.name, node.id, taken);
+      taken.add(node.name);
+    }
+    this.#nodes = new Map(ranked.map(({ node }) => [node.id, node]));
+    return this.#nodes;
+  }
+
+  /** @returns `rank` puts signed names first, then older entries, and those of an unset clock last */
+  #read(id: NodeId): { readonly node: NamedNode; readonly rank: string } | undefined {
+    const entry = this.entryOf(id);
+    if (entry === undefined) return undefined;
+    const { createdAt, name, updatedAt } = entry.record;
+    const edited = this.#edits?.find(id);
+    const { displayName, labels: typed } = edited ?? namingOf(entry);
+    // Concurrent edits can add up to more than the limit.
+    const fitting = Object.fromEntries(Object.entries(typed).slice(0, MAX_LABELS));
+    const { labels, texts } = splitLabels(fitting, entry.display?.labels);
+    const node = {
+      ...entry.record,
+      name: edited?.name ?? name,
+      labels,
+      updatedAt: edited?.changedAt ?? updatedAt,
+      ...(displayName !== undefined && { displayName }),
+      ...(Object.keys(texts).length > 0 && { labelTexts: texts }),
+    };
+    const flags = [edited?.isNameSigned !== true, createdAt < EARLIEST_TIME].map(Number).join("");
+    return { node, rank: `${flags} ${createdAt} ${id}` };
+  }
+}

@@ -36,6 +36,7 @@ const INTRODUCTION = `Every route of the REST API. [API](api.md) has examples an
 - **Changes** names the kind of [sensitive change](../concepts/rights.md#sensitive-changes) that it makes, if any.
 - **Takes** gives the fields other than those in the path. They go in the query for \`GET\` and \`DELETE\`, and in the body otherwise.
 - **Internal** routes serve only the page, other nodes or the installer. They may change, and \`/api/v2/openapi.json\` leaves them out.
+- The routes below \`/api/v2/file-items/\` are internal too. They serve \`pictl export\` and \`pictl apply\`, with the rights of each kind, and are not listed here.
 - Lists of sessions and tokens show your own. Add \`?all=true\` to see everybody's, if you have that right.
 - [Streams](../guides/streams.md), such as \`/api/v2/device-changes\`, answer with server-sent events.
 - The routes below \`/api/class/\` call your apps and reach their objects. They are not listed here.`;

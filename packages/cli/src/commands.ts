@@ -2,12 +2,12 @@ import { cli } from "@pi-controller/catalog/cli";
 import { contracts } from "@pi-controller/catalog/contracts";
 import type { FeatureCli } from "@pi-controller/cli-kit";
 import { type Definition, definitionsOf } from "@pi-controller/client/definitions";
+import { kinds } from "@pi-controller/client/kinds";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import type { DownloadDefinition } from "@pi-controller/procedures/download";
 import type { UploadDefinition } from "@pi-controller/procedures/upload";
 import * as z from "zod";
 import { declaredNameOf } from "./features.ts";
-import { kinds } from "./kinds.ts";
 import { outline } from "./tree/outline.ts";
 
 /** A procedure; or an upload, which has `maxBytes`, or a download, which has `mediaType`. */

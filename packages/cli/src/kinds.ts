@@ -1,16 +1,14 @@
 // The tables and sentences that follow from the declarations of resources. What a feature declares in its `cli` replaces them.
 import { contracts } from "@pi-controller/catalog/contracts";
 import { type Column, type CommandOptions, plainText } from "@pi-controller/cli-kit";
-import { definitionsOf, kindsOf } from "@pi-controller/client/definitions";
+import { definitionsOf } from "@pi-controller/client/definitions";
+import { kinds } from "@pi-controller/client/kinds";
 import type { ResourceKind, resourceRevisionSchema } from "@pi-controller/procedures/resource";
 import * as z from "zod";
 import { changesBetween, valueText } from "./output/changes.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Revision = z.infer<typeof resourceRevisionSchema>;
-
-/** Every kind of resource that a feature declares. */
-export const kinds: readonly ResourceKind[] = kindsOf(contracts);
 
 /** Fields that say how a resource has changed, and not what it is. */
 const BOOKKEEPING = ["changedAt", "changedBy", "revisionId"];
@@ -30,8 +28,10 @@ const history: CommandOptions<unknown, { items: readonly Revision[] }, Revision 
 
 /** @param procedure its name, such as `views.history` */
 export function derivedOptions(procedure: string): CommandOptions {
-  const kind = kinds.find((each) => procedure.startsWith(`${each.kind}.`));
-  if (procedure === kind?.procedures.list?.name) return listOptions(kind);
+  const kind = kinds.find(({ procedures }) =>
+    Object.values(procedures).some(({ name }) => name === procedure),
+  );
+  if (kind !== undefined && procedure === kind.procedures.list?.name) return listOptions(kind);
   if (!/history|undo/.test(procedure)) return {};
   // By their output, since a kind may have procedures of its own for these, and users and roles are no declared kinds.
   const definition = definitionsOf(contracts).find(({ name }) => name === procedure);

@@ -1,5 +1,6 @@
 // The home file, from the zod schemas of its sections and from the way in which pictl reads their fields.
 
+import { isSingle } from "../../../packages/cli/src/home/section.ts";
 import { devices, rules, sections } from "../../../packages/cli/src/home/sections.ts";
 import { type Field, fieldsOfObject, type ValueType } from "../../../packages/cli/src/input/fields.ts";
 import { IMPLIED_TYPES } from "../../../packages/cli/src/input/implied-type.ts";
@@ -97,9 +98,13 @@ export function homeFormat(): FileFormat {
     const of = entries[field.key];
     return of === undefined ? field : { ...field, shape: { kind: "list", of, takesOne: false } };
   };
-  const fields = [...fieldsBySection].map(([{ key, noun }, own]) => {
+  const fields = [...fieldsBySection].map(([section, own]) => {
+    const { key, noun } = section;
     const item = items[key] ?? object(capitalized(noun), key === "templates" ? own.map(withEntries) : own);
-    return optional(key, { kind: "list", of: item, takesOne: false }, `The mesh's ${key}`);
+    if (!isSingle(section))
+      return optional(key, { kind: "list", of: item, takesOne: false }, `The mesh's ${noun}s`);
+    const [only, another] = own;
+    return optional(key, only && !another ? either(item, only.shape) : item, `The ${noun}`);
   });
   const timeZone = optional("timeZone", text, "Sets the mesh's time zone, such as `Europe/Berlin`");
   const location = optional(

@@ -8,6 +8,7 @@ const UNREAD: Readonly<Record<string, RegExp>> = {
   "It measures the machine or the network":
     /\/(metrics|time|wear|doctor)$|^\/(topology|ring)\b|^\/nodes\/.+\/history/,
   "A backup holds only daily history, which the test reads itself": /^\/devices\/.+\/history/,
+  "It repeats what each kind's own routes show": /^\/file-items\//,
   "It describes the release": /^\/(inventory|openapi\.json|protos|sensors\/chips)/,
   "It is a step of a login or an enrolment": /^\/(oidc|enrolment|terminal-logins)\//,
   "It is about the recovery itself": /^\/(restore|replacements|old-cards|keys\/replacement)\b|\/file$/,

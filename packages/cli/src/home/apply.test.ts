@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { exportHome } from "./export.ts";
+import { sections } from "./sections.ts";
 import { createMesh, nodes } from "./testing/test-mesh.ts";
 
 const HOME = readFileSync(new URL("testing/home.yaml", import.meta.url), "utf8");
@@ -97,7 +98,7 @@ describe("apply", () => {
     [
       "rules:",
       "rule:",
-      "line 14: “rule” is not one of the sections nodes, flags, devices, jobs, templates, rules, views, apps, clusters. Did you mean “rules”?",
+      `line 14: “rule” is not one of the sections ${sections.map(({ key }) => key).join(", ")}. Did you mean “rules”?`,
     ],
   ])("changes nothing if %j is %j", async (right, wrong, message) => {
     const { apply, writes } = createMesh();

@@ -6,6 +6,7 @@ import {
   exitCodes,
   type Mesh,
   PASSWORD_VARIABLE,
+  plainText,
   type Terminal,
   UsageError,
 } from "@pi-controller/cli-kit";
@@ -18,7 +19,7 @@ import { carryOut } from "./carry-out.ts";
 import { checkPlan } from "./check.ts";
 import { checkClusters } from "./check-clusters.ts";
 import { bootWarningsText } from "./check-pins.ts";
-import { checkRights, endedGrantsText } from "./check-rights.ts";
+import { checkRights, endedGrantsText, throwRefusals } from "./check-rights.ts";
 import { clusters } from "./clusters.ts";
 import { deviceWarningsText } from "./device-warnings.ts";
 import { faultsAfter } from "./faults.ts";
@@ -28,6 +29,7 @@ import { makePlan, type Plan, planText } from "./plan.ts";
 import { Problems } from "./problems.ts";
 import { readHome } from "./read-home.ts";
 import { ruleWarningsText } from "./rule-warnings.ts";
+import type { Section } from "./section.ts";
 import { rules, sections } from "./sections.ts";
 import { count, stepsOf } from "./steps.ts";
 import { suspendedJobsText } from "./suspended-jobs.ts";
@@ -47,7 +49,7 @@ export interface ApplyOptions {
 }
 
 /**
- * Makes the mesh's devices, jobs, rules, apps, flags and clusters match a file.
+ * Makes the mesh match a file.
  *
  * @returns the exit code
  * @throws UsageError for a faulty file, before any change; MeshError if the user lacks a right, or a node refuses a change
@@ -73,6 +75,7 @@ export async function applyHome(
   const plan = await makePlan(caller, file, { prune, meshTimeZone, problems });
   const infos = await checkPlan({ meshTimeZone, env, mesh: caller, nodes, problems }, plan);
   if (rights !== undefined) await checkRights(caller, plan, { granted: rights, userName });
+  throwRefusals(plan);
   const ofClusters = await checkClusters(caller, plan.of(clusters), problems);
   const ofTemplates = await templateEffects(caller, plan, nodes);
 
@@ -85,6 +88,7 @@ export async function applyHome(
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning =
+    skippedText(plan) +
     ofClusters +
     ofTemplates.nodesText +
     removedBlocksText(plan) +
@@ -119,11 +123,23 @@ export async function applyHome(
     }
   }
   // Asked once, and before the first change, so that a script without the password changes nothing.
-  if (plan.of(rules).saves.some(({ spec }) => needsPassword(spec)))
-    environment.env[PASSWORD_VARIABLE] = await askPassword(environment);
+  if (takesPassword(plan)) environment.env[PASSWORD_VARIABLE] = await askPassword(environment);
   await carryOut(steps, batchSender(caller, rights));
   terminal.note(`Made ${count(steps.length, "change")}.\n`);
   return reportFaults(caller, plan, terminal);
+}
+
+function skippedText(plan: Plan): string {
+  const lines = sections.flatMap((section) => plan.of(section).skipped ?? []);
+  return lines.map((line) => `${plainText(line)}\n`).join("");
+}
+
+function takesPassword(plan: Plan): boolean {
+  return (
+    sections.some((section) =>
+      section.needsPassword?.some((changes) => plan.of(section)[changes].length > 0),
+    ) || plan.of(rules).saves.some(({ spec }) => needsPassword(spec))
+  );
 }
 
 /** @returns the exit code */

@@ -68,7 +68,7 @@ export const apps: Section<HomeApp> = {
       terminal,
     );
   },
-  async remove(mesh, removed, { terminal }) {
+  async remove(mesh, { name: removed }, { terminal }) {
     await finishOperation(await mesh.call(deleteApp, { name: removed }, SLOW_CALL), mesh, terminal);
   },
 };

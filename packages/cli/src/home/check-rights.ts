@@ -13,10 +13,10 @@ import {
 } from "@pi-controller/rules/contract";
 import { type Access, MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { rightsToSave } from "@pi-controller/views/checks";
-import { type Plan, resultOf } from "./plan.ts";
-import type { Section } from "./section.ts";
+import { views } from "./declared.ts";
+import { actionOf, type Plan, resultOf } from "./plan.ts";
+import type { Item, Section } from "./section.ts";
 import { devices, rules, sections } from "./sections.ts";
-import { views } from "./views.ts";
 
 const RULE_RIGHTS: RuleRights = {
   seeing,
@@ -42,20 +42,31 @@ export async function checkRights(mesh: Caller, plan: Plan, { granted, userName 
   if (plan.location !== undefined) demand("set the location", { verb: "update", resource: "mesh" });
   for (const section of sections) {
     const { deletions, saves } = plan.of(section);
-    for (const { name } of deletions)
-      demand(`delete ${section.noun} ${name}`, accessFor(section, "delete", name));
-    for (const { before, label, spec } of saves) {
-      const verb = before === undefined ? "create" : "update";
-      demand(`${verb} ${label}`, accessFor(section, verb, spec.name));
-    }
+    for (const spec of deletions)
+      demand(`delete ${section.noun} ${spec.name}`, accessFor(section, "delete", spec));
+    for (const save of saves)
+      demand(actionOf(section, save), accessFor(section, save.before ? "update" : "create", save.spec));
   }
   const needs = [...(await deviceNeeds(mesh, plan, granted)), ...(await ruleNeeds(mesh, plan, userName))];
   for (const { change, rights } of needs) for (const access of rights) demand(change, access);
   for (const { label, spec } of plan.of(views).saves)
-    for (const access of rightsToSave(spec)) demand(`save ${label}`, access);
+    for (const access of rightsToSave(spec.fields)) demand(`save ${label}`, access);
   if (missing.size === 0) return;
   const lines = [...missing].map(([right, change]) => `To ${change}, you need the right to ${right}`);
   throw new MeshError("PERMISSION_DENIED", [...lines, "Nothing was changed."].join("\n"));
+}
+
+/** For what only the node knows, such as the limits of a token. @throws MeshError PERMISSION_DENIED */
+export function throwRefusals(plan: Plan): void {
+  const lines = sections.flatMap((section) =>
+    plan
+      .of(section)
+      .saves.flatMap((save) =>
+        save.refusal ? `You may not ${actionOf(section, save)}: ${save.refusal.message}` : [],
+      ),
+  );
+  if (lines.length > 0)
+    throw new MeshError("PERMISSION_DENIED", [...lines, "Nothing was changed."].join("\n"));
 }
 
 export function endedGrantsText(plan: Plan): string {
@@ -123,13 +134,13 @@ async function ruleNeeds(mesh: Caller, plan: Plan, userName: string | undefined)
   ];
 }
 
-function accessFor({ key }: Section, verb: "create" | "delete" | "update", name: string): Access {
+function accessFor(section: Section, verb: "create" | "delete" | "update", spec: Item): Access {
+  if (section.accessFor !== undefined) return section.accessFor(verb, spec);
+  const [{ key }, { name }] = [section, spec];
   if (key === "jobs") return RUN_JOBS;
   if (key === "nodes") return { verb: "update", resource: key };
   if (key === "templates")
     return { verb: verb === "delete" ? verb : "update", resource: "node-templates", name };
-  if ((key === "flags" || key === "views") && verb === "create")
-    return { verb: "update", resource: key, name };
   // Changing an app is root on its node, as creating one is.
   if (key === "apps" && verb === "update") return { verb: "create", resource: key };
   return verb === "create" ? { verb, resource: key } : { verb, resource: key, name };

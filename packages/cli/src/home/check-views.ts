@@ -5,6 +5,7 @@ import type { NodeView } from "@pi-controller/schema";
 import { viewProblems } from "@pi-controller/views/checks";
 import type { ViewSpec } from "@pi-controller/views/contract";
 import { filterItems } from "@pi-controller/views/items";
+import type { DeclaredItem } from "./declared.ts";
 import { withNodes } from "./planned-device.ts";
 import type { Problems } from "./problems.ts";
 import type { SectionPlan } from "./section-plan.ts";
@@ -21,7 +22,7 @@ export async function checkViews(
     nodes,
     problems,
   }: { readonly mesh: Caller; readonly nodes: readonly NodeView[]; readonly problems: Problems },
-  { saves }: SectionPlan<ViewSpec>,
+  { saves }: SectionPlan<DeclaredItem<ViewSpec>>,
   { deleted, planned }: DeviceChanges,
 ): Promise<void> {
   if (saves.length === 0) return;
@@ -30,7 +31,8 @@ export async function checkViews(
   const all = withNodes([...planned, ...inMesh], nodes);
   const deviceOf = (name: string) => all.find((each) => each.name === name);
   for (const save of saves) {
-    const before = save.before && { ...save.before, items: filterItems(save.before.items, stays) };
-    for (const problem of viewProblems(save.spec, deviceOf, before)) problems.addField(save, problem);
+    const stored = save.before?.fields;
+    const before = stored && { ...stored, items: filterItems(stored.items, stays) };
+    for (const problem of viewProblems(save.spec.fields, deviceOf, before)) problems.addField(save, problem);
   }
 }

@@ -1,6 +1,5 @@
 // Finds what the nodes would refuse, with the features' own checks, against the mesh as it will be after the plan.
 
-import { contracts } from "@pi-controller/catalog/contracts";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Caller } from "@pi-controller/cli-kit";
 import { type DeviceInfo, devicesInFormula } from "@pi-controller/device-model";
@@ -16,12 +15,10 @@ import {
 import { checkFormulas, checkRule, placeProblems } from "@pi-controller/rules/checks";
 import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
-import { MAX_VIEWS } from "@pi-controller/views/contract";
-import { checkFlags } from "./check-flags.ts";
 import { checkPins } from "./check-pins.ts";
 import { checkTemplates } from "./check-templates.ts";
 import { checkViews } from "./check-views.ts";
-import { flags } from "./flags.ts";
+import { views } from "./declared.ts";
 import { locationInMesh } from "./location.ts";
 import { nodes as labelledNodes } from "./nodes.ts";
 import { deletedDevices, type Plan, resultOf } from "./plan.ts";
@@ -35,8 +32,7 @@ import {
 import type { Problems } from "./problems.ts";
 import type { Item } from "./section.ts";
 import type { SectionPlan } from "./section-plan.ts";
-import { devices, jobs, needsSubmission, rules, secretVariable } from "./sections.ts";
-import { views } from "./views.ts";
+import { devices, jobs, needsSubmission, rules, secretVariable, sections } from "./sections.ts";
 
 export interface CheckComponents {
   readonly mesh: Caller;
@@ -59,9 +55,8 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
   checkCount(components, plan.of(jobs), MAX_CLUSTER_SCHEDULES, ({ placement }) =>
     placement.kind === "cluster" ? `schedules in cluster ${placement.cluster}` : undefined,
   );
-  checkCount(components, plan.of(views), MAX_VIEWS, () => "views");
-  checkCount(components, plan.of(flags), contracts.flags.MAX_FLAGS, () => "flags");
-  checkFlags(plan.of(flags), components.problems);
+  for (const section of sections)
+    checkCount(components, plan.of(section), section.limit ?? Infinity, () => `${section.noun}s`);
   for (const save of plan.of(labelledNodes).saves.filter(({ before }) => before === undefined))
     components.problems.addField(save, { field: "name", message: "is not a node of this mesh" });
   components.problems.throwIfAny();

@@ -3,26 +3,25 @@ import type { Mesh } from "@pi-controller/cli-kit";
 import { parseTypedYaml, plainValue, yamlText } from "@pi-controller/runtime/yaml";
 import yaml from "yaml";
 import type * as z from "zod";
-import { apps } from "./apps.ts";
-import { clusters } from "./clusters.ts";
-import { flags } from "./flags.ts";
 import { locationInMesh } from "./location.ts";
-import { nodes } from "./nodes.ts";
 import { patientCaller } from "./patient-caller.ts";
-import type { Item, Section } from "./section.ts";
-import { devices, isSequence, jobs, rules } from "./sections.ts";
-import { templates } from "./templates.ts";
+import { type Item, isSingle, type Section } from "./section.ts";
+import { devices, isSequence, jobs, rules, sections } from "./sections.ts";
 import { homeTokenLimit } from "./token-limit.ts";
-import { views } from "./views.ts";
 
 /** Text that no parser could read as anything but a string. */
 const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
-const EXPORTED: readonly Section[] = [nodes, clusters, flags, devices, rules, templates, views, jobs, apps];
+/** These come first, and the other sections after them. */
+const FIRST = ["nodes", "clusters", "flags", "devices", "rules", "templates", "views", "jobs", "apps"];
+const EXPORTED: readonly Section[] = [
+  ...FIRST.flatMap((key) => sections.filter((section) => section.key === key)),
+  ...sections.filter(({ key }) => !FIRST.includes(key)),
+];
 /** `--prune` deletes nothing from a section that the file leaves out. Most homes have none of the others. */
 const EXPORTED_IF_EMPTY: readonly Section[] = [devices, rules, jobs];
 
-/** Exports the mesh's labels, clusters, flags, devices, rules, templates, views, schedules, services and apps, as a file for which `applyHome` would change nothing. */
+/** Exports all that the user may see of the mesh's configuration, without secrets, as a file for which `applyHome` would change nothing. */
 export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const timeZone = await mesh.timeZone();
@@ -37,7 +36,12 @@ export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">
       .map((item) => section.shortened?.(item) ?? item);
     if (items.length === 0 && !EXPORTED_IF_EMPTY.includes(section)) continue;
     const sorted = items.toSorted((one, other) => one.name.localeCompare(other.name, "en"));
-    const written = (item: Item) => withNodeNames(withoutDefaults(section, item), nodeNames);
+    const written = (item: Item) =>
+      withoutDefaults(section, section.write?.(item, nodeNames) ?? withNodeNames(item, nodeNames));
+    if (isSingle(section)) {
+      home[section.key] = written(items[0] as Item);
+      continue;
+    }
     lists.set(section.key, sorted.filter((item) => !isSequence(item)).map(written));
     lists.get(devices.key)?.push(...sorted.filter(isSequence).map(written));
   }
@@ -61,7 +65,7 @@ function withScriptBlocks(text: string): string {
   );
 }
 
-function withoutDefaults({ schema }: Section, item: Item): object {
+function withoutDefaults({ schema }: Section, item: object): object {
   const defaultOf = (key: string): unknown =>
     (schema.shape[key] as z.ZodType | undefined)?.safeParse(undefined).data;
   return Object.fromEntries(

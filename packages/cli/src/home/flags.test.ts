@@ -39,22 +39,6 @@ it("exports an override with the name of its node", async () => {
   expect(await apply(exported, { prune: true })).toBe("Nothing to change.\n");
 });
 
-it("sees no change in overrides that a node would sort", async () => {
-  const { apply } = createMesh();
-  await apply(HOME);
-  const overrides = '[{ labels: "room=garden,role=pump", value: 5 }, { node: pi-b, value: 7 }]';
-  expect(await apply(`flags: [{ name: rate, value: 2, overrides: ${overrides} }]`)).toBe(
-    "Nothing to change.\n",
-  );
-});
-
-it.each([
-  ["value: 7", "value: fast", "line 5: flag rate: overrides[0].value: must have the flag's type, number"],
-  ["node: pi-b, ", "", "line 5: flag rate: overrides[0]: must have either node or labels"],
-])("names the line of an override in which %j has become %j", async (right, wrong, message) => {
-  await expect(createMesh().apply(HOME.replace(right, wrong))).rejects.toThrow(message);
-});
-
 it("prunes flags only if the file lists flags", async () => {
   const { apply } = createMesh();
   await apply(HOME);

@@ -6,14 +6,15 @@ import { localTimeZone } from "@pi-controller/runtime";
 import type { ViewSpec } from "@pi-controller/views/contract";
 import { shownDevices } from "@pi-controller/views/items";
 import { apps } from "./apps.ts";
+import { type DeclaredItem, views } from "./declared.ts";
 import { locationInMesh } from "./location.ts";
 import { planApps } from "./plan-apps.ts";
+import { previewed } from "./preview.ts";
 import type { Place, Problems } from "./problems.ts";
 import type { FileItem, HomeFile } from "./read-home.ts";
-import type { Item, Section } from "./section.ts";
+import { type Item, isSingle, type Section } from "./section.ts";
 import type { Save, SectionPlan } from "./section-plan.ts";
 import { devices, isSequence, rules, sections } from "./sections.ts";
-import { views } from "./views.ts";
 
 export interface Plan {
   /** Set if the file changes the mesh's time zone. */
@@ -55,7 +56,9 @@ export async function makePlan(
     const unfinished = current.length === 0 ? [] : ((await section.unfinished?.(mesh)) ?? []);
     const displaced = section === rules ? displacedRules(current as readonly RuleSpec[], of(devices)) : [];
     const reduced =
-      section === views ? viewsWith(deletedDevices({ of }), current as readonly ViewSpec[]) : [];
+      section === views
+        ? viewsWith(deletedDevices({ of }), current as readonly DeclaredItem<ViewSpec>[])
+        : [];
     const lacksSome = current.some(({ name }) => !wanted.some(({ spec }) => spec.name === name));
     const managed = lacksSome ? ((await section.managed?.(mesh)) ?? []) : [];
     const isPrunable = ({ name }: Item) => section.remove !== undefined && !managed.includes(name);
@@ -68,6 +71,10 @@ export async function makePlan(
   }
   const appItems = file.get(apps);
   if (appItems !== undefined) plans.set(apps, await planApps({ mesh, problems }, appItems, prune));
+  const saved = [...plans.values()].flatMap(({ saves }) => saves.map(({ spec }) => spec.name));
+  for (const [section, plan] of plans)
+    if (section.preview !== undefined)
+      plans.set(section, await previewed({ mesh, problems, saved }, section, plan));
   const changesTimeZone = timeZone !== undefined && timeZone !== meshTimeZone;
   return {
     timeZone: changesTimeZone ? { before: meshTimeZone, after: timeZone } : undefined,
@@ -96,9 +103,9 @@ export function deletedDevices(plan: Pick<Plan, "of">): string[] {
 }
 
 /** A view loses a deleted device, so it must be saved again if the file still has that name in it. */
-function viewsWith(deleted: readonly string[], current: readonly ViewSpec[]): string[] {
+function viewsWith(deleted: readonly string[], current: readonly DeclaredItem<ViewSpec>[]): string[] {
   return current
-    .filter(({ items }) => shownDevices(items).some((name) => deleted.includes(name)))
+    .filter(({ fields }) => shownDevices(fields.items).some((name) => deleted.includes(name)))
     .map(({ name }) => name);
 }
 
@@ -158,8 +165,13 @@ function compare(
     before !== undefined &&
     (isDeepStrictEqual(before, spec) || section.satisfies?.(before, spec) === true) &&
     !unfinished.includes(spec.name);
+  const differing = items.filter((item) => !isSame(item));
+  const obstacleOf = ({ before, spec }: Save) => section.obstacle?.(spec, before);
   return {
-    saves: items.filter((item) => !isSame(item)),
+    saves: differing.filter((save) => obstacleOf(save) === undefined),
+    skipped: differing
+      .filter((save) => obstacleOf(save) !== undefined)
+      .map((save) => `A file cannot ${actionOf(section, save)}. ${obstacleOf(save)}`),
     unchanged: items.filter(isSame),
     deletions: missing.filter(prunes),
     others: missing.filter((item) => !prunes(item)),
@@ -178,6 +190,12 @@ export function resultOf<Spec extends Item>({
   ];
 }
 
+/** Such as `create device pump`. */
+export function actionOf(section: Section, { before, label }: Save): string {
+  if (isSingle(section)) return `set the ${section.noun}`;
+  return `${before === undefined ? "create" : "update"} ${label}`;
+}
+
 /** One line for each change. @param nodeNames by id */
 export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): string {
   const withNames = (text: string): string =>
@@ -194,12 +212,17 @@ export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): st
       return timeZone === undefined ? "" : ` (${timeZone})`;
     };
     return [
-      ...deletions.map((item) => `delete ${isSequence(item) ? "sequence" : section.noun} ${item.name}`),
-      ...saves.flatMap(({ before, details, label, spec }) => [
-        `${before === undefined ? "create" : "update"} ${label}${zoneText(spec)}`,
-        ...((details ?? section.details?.(spec, before))?.map((line) => `  ${withNames(line)}`) ??
-          (before === undefined ? [] : differences(before, spec, "", show))),
-      ]),
+      ...deletions.map(
+        (item) => `delete ${isSequence(item) ? "sequence" : section.noun} ${withNames(item.name)}`,
+      ),
+      ...saves.flatMap((save) => {
+        const { before, details, spec } = save;
+        return [
+          `${actionOf(section, save)}${zoneText(spec)}`,
+          ...((details ?? section.details?.(spec, before))?.map((line) => `  ${withNames(line)}`) ??
+            (before === undefined ? [] : differences(before, spec, "", show))),
+        ];
+      }),
     ];
   });
   const { location, timeZone } = plan;

@@ -23,7 +23,7 @@ import { type Names, readFields } from "../input/read-value.ts";
 import { locationInFile } from "./location.ts";
 import { plannedDevice } from "./planned-device.ts";
 import { FaultyDependency, type Place, type Problems } from "./problems.ts";
-import type { Item, Section } from "./section.ts";
+import { type Item, isSingle, type Section } from "./section.ts";
 import { devices, rules, sections } from "./sections.ts";
 import { withTemplateValues } from "./template-values.ts";
 import { templates } from "./templates.ts";
@@ -110,15 +110,13 @@ export async function readHome(
         line,
         `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, [...sectionKeys, TIME_ZONE_KEY, LOCATION_KEY])}`,
       );
-    } else if (lists.has(section)) problems.add(line, `${section.key} appears twice; merge the two lists`);
-    else if (value.kind === "list") lists.set(section, value.items);
-    // A truncated file must not prune everything.
-    else if (isEmpty(value)) problems.add(line, `${section.key} has no value; write [] for an empty list`);
-    else
-      problems.add(
-        line,
-        `${section.key} must be a list, in which each ${section.noun} starts with “- name:”`,
-      );
+    } else if (lists.has(section))
+      problems.add(line, `${section.key} appears twice; merge the two${isSingle(section) ? "" : " lists"}`);
+    else {
+      const items = itemsIn(section, value);
+      if (typeof items === "string") problems.add(line, `${section.key} ${items}`);
+      else lists.set(section, items);
+    }
   }
   const file = new Map<Section, readonly FileItem[]>();
   const listsRules = lists.has(rules);
@@ -133,6 +131,23 @@ export async function readHome(
   }
   problems.throwIfAny();
   return { sections: file, listsRules, timeZone, location };
+}
+
+/** @returns the rest of a sentence about the section, if it has the wrong form */
+function itemsIn(section: Section, value: TypedNode): readonly TypedNode[] | string {
+  if (isSingle(section)) {
+    const [field = "", another] = Object.keys(section.schema.shape);
+    if (isEmpty(value)) return "has no value; give one, or remove the line";
+    if (value.kind === "map") return [value];
+    const { line } = value;
+    return another === undefined
+      ? [{ kind: "map", line, entries: [{ key: field, line, value }] }]
+      : `must have fields, such as ${field}:`;
+  }
+  if (value.kind === "list") return value.items;
+  // A truncated file must not prune everything.
+  if (isEmpty(value)) return "has no value; write [] for an empty list";
+  return `must be a list, in which each ${section.noun} starts with “- ${section.keyFields?.[0] ?? "name"}:”`;
 }
 
 /** Moves the sequences from the devices to the rules, which is how they are saved. @returns the names of all sequences */
@@ -186,16 +201,18 @@ async function readItems(
   problems: Problems,
 ): Promise<FileItem[]> {
   const fields = fieldsOfObject(section.schema);
+  const { keyFields = ["name"] } = section;
+  const [firstKey = ""] = keyFields;
   const items = new Map<string, FileItem>();
   // A thermostat's targets may have the unit of a sensor further down.
   const rankOf = (node: TypedNode) =>
     Number(node.kind === "map" && node.entries.some(({ key }) => matchKey(key, ["sensor"])));
   for (const node of nodes.toSorted((one, other) => rankOf(one) - rankOf(other))) {
     if (node.kind !== "map") {
-      problems.add(node.line, `each ${section.noun} must have fields, such as name:`);
+      problems.add(node.line, `each ${section.noun} must have fields, such as ${firstKey}:`);
       continue;
     }
-    const typedName = textOf(node, "name").slice(0, 63);
+    const typedName = keyFields.map((field) => textOf(node, field).slice(0, 63)).join("/");
     const place = { label: `${isSequence(node) ? "sequence" : section.noun} ${typedName}`.trim(), node };
     const values = await readValues(place, fields, names, problems);
     const spec = await problems.attempt(place, async () => {
@@ -206,13 +223,14 @@ async function readItems(
           : section === rules || section === devices
             ? await withDeviceValues(values, channelsOf)
             : values;
-      return parseInput(section.schema, given, section.noun) as Item;
+      const parsed: object = parseInput(section.schema, given, section.noun);
+      return section.read?.(parsed) ?? (parsed as Item);
     });
     onItem(section, spec?.name ?? typedName, spec && { ...place, spec });
     if (spec === undefined) continue;
     const first = items.get(spec.name);
     if (first === undefined) items.set(spec.name, { ...place, spec });
-    else problems.addField(place, { field: "name", message: `is already used on line ${first.node.line}` });
+    else problems.addField(place, { field: firstKey, message: `is already used on line ${first.node.line}` });
   }
   return [...items.values()];
 }

@@ -1,3 +1,4 @@
+import type { MeshError } from "@pi-controller/schema";
 import type { FileItem } from "./read-home.ts";
 import type { Item } from "./section.ts";
 
@@ -6,6 +7,10 @@ export interface Save<Spec extends Item = Item> extends FileItem<Spec> {
   readonly before: Spec | undefined;
   /** Lines for the plan, in place of the fields that differ. */
   readonly details?: readonly string[];
+  /** It refers to something that the plan saves, so it is saved last. */
+  readonly needsOthers?: true;
+  /** Why the user may not make it. */
+  readonly refusal?: MeshError;
 }
 
 export interface SectionPlan<Spec extends Item = Item> {
@@ -15,6 +20,8 @@ export interface SectionPlan<Spec extends Item = Item> {
   readonly unchanged: readonly FileItem<Spec>[];
   /** Items of the mesh that are not in the file, and stay. */
   readonly others: readonly Spec[];
+  /** A sentence about each item that differs, but that a file cannot save. */
+  readonly skipped?: readonly string[];
   /** How many of those `--prune` would delete. */
   readonly prunable?: number;
 }

@@ -1,5 +1,6 @@
 import type { Caller, Environment } from "@pi-controller/cli-kit";
 import type { BatchedSave } from "@pi-controller/devices/contract";
+import type { Access } from "@pi-controller/schema";
 import type * as z from "zod";
 
 export interface Item {
@@ -13,19 +14,26 @@ export interface Batchable {
 }
 
 export interface Section<Spec extends Item = Item> {
-  readonly key:
-    | "apps"
-    | "clusters"
-    | "devices"
-    | "flags"
-    | "jobs"
-    | "nodes"
-    | "rules"
-    | "templates"
-    | "views";
+  readonly key: string;
   readonly noun: string;
   /** An item, with the ids of nodes in place of their names. It may lack its time zone. */
-  readonly schema: z.ZodObject & z.ZodType<Item>;
+  readonly schema: z.ZodObject;
+  /** The fields that identify an item, by default `name`. Without any, the section is one item instead of a list. */
+  readonly keyFields?: readonly string[];
+  /** The most items that a mesh can have. */
+  readonly limit?: number;
+  /** The changes that take the user's password. */
+  readonly needsPassword?: readonly ("deletions" | "saves")[];
+  /** Makes an item of the file's fields, if it is not just those. */
+  read?(fields: object): Spec;
+  /** The reverse, with the names of nodes. @param nodeNames by id */
+  write?(spec: Spec, nodeNames: ReadonlyMap<string, string>): object;
+  /** The right that a change needs. By default, its verb on the resource `key`. */
+  accessFor?(verb: "create" | "delete" | "update", spec: Spec): Access;
+  /** What to do instead, if a file cannot make this change. */
+  obstacle?(spec: Spec, before: Spec | undefined): string | undefined;
+  /** A dry run of `save`. @returns the item as the node would store it */
+  preview?(mesh: Caller, spec: Spec, before: Spec | undefined): Promise<Spec>;
   /** Undefined for an item that does not run at a time of day. */
   timeZoneOf?(spec: Spec): string | undefined;
   /** Replaces an item's time zone. */
@@ -52,5 +60,10 @@ export interface Section<Spec extends Item = Item> {
   /** The call that `save` makes, for a batch. Undefined if the item must be saved alone, in its place in the order. */
   batchable?(spec: Spec, before: Spec | undefined): Batchable | undefined;
   /** Left out if a file never deletes such items. */
-  remove?(mesh: Caller, name: string, environment: Environment): Promise<unknown>;
+  remove?(mesh: Caller, spec: Spec, environment: Environment): Promise<unknown>;
+}
+
+/** Whether a section is a setting that the mesh has only once. */
+export function isSingle({ keyFields }: Section): boolean {
+  return keyFields?.length === 0;
 }

@@ -47,11 +47,11 @@ import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { apps } from "./apps.ts";
 import { clusters } from "./clusters.ts";
-import { flags } from "./flags.ts";
+import { declaredSections, views } from "./declared.ts";
 import { nodes } from "./nodes.ts";
 import type { Item, Section } from "./section.ts";
 import { instancesOf, templates } from "./templates.ts";
-import { views } from "./views.ts";
+import { roles, users } from "./users.ts";
 
 export const devices: Section<NewDevice> = {
   key: "devices",
@@ -83,7 +83,7 @@ export const devices: Section<NewDevice> = {
           : { procedure: "devices.update", input: { ...spec, replace: true } },
     };
   },
-  remove: (mesh, name) =>
+  remove: (mesh, { name }) =>
     mesh.call(deleteDevice, { name }).catch((error: unknown) => {
       const needsForce =
         error instanceof MeshError && error.details.fields?.some(({ field }) => field === "force");
@@ -151,7 +151,7 @@ export const rules: Section<RuleSpec> = {
       save: { procedure: before === undefined ? "rules.create" : "rules.update", input: spec },
     };
   },
-  remove: (mesh, name) => savePending((field) => mesh.call(deleteRule, { name, ...field })),
+  remove: (mesh, { name }) => savePending((field) => mesh.call(deleteRule, { name, ...field })),
 };
 
 const homeJobSchema = jobRequestSchema.extend({
@@ -206,13 +206,20 @@ export const jobs: Section<HomeJob> = {
     const secrets = Object.fromEntries(job.secrets.map((name) => [name, env[secretVariable(name)] ?? ""]));
     return mesh.call(submitJob, { ...job, secrets });
   },
-  remove: (mesh, name) => mesh.call(deleteJob, { id: name }),
+  remove: (mesh, { name }) => mesh.call(deleteJob, { id: name }),
 };
 
-/** In the order in which they are saved: rules refer to devices and jobs, templates to labels, and apps and clusters take longest. */
+/** Kinds whose sections are not the usual ones: a change of the time zone moves schedules and rules, and a node goes by its name. */
+const OWN_KEYS = ["location", "timeZone", nodes.key];
+
+/**
+ * In the order in which they are saved: rules refer to devices and jobs, templates to labels, and apps and clusters take longest. Users
+ * come last, because the change may take away a right of the user who applies the file.
+ */
 export const sections: readonly Section[] = [
   nodes,
-  flags,
+  roles,
+  ...declaredSections.filter(({ key }) => !OWN_KEYS.includes(key)),
   devices,
   jobs,
   templates,
@@ -220,4 +227,5 @@ export const sections: readonly Section[] = [
   views,
   apps,
   clusters,
+  users,
 ];

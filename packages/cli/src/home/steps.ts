@@ -5,7 +5,7 @@ import { setLocation } from "@pi-controller/nodes/contract";
 import { devicesOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { type BlockRole, blockedBy, blockRoleOf } from "./blocks.ts";
 import { changeZone } from "./other-zones.ts";
-import type { Plan } from "./plan.ts";
+import { actionOf, type Plan } from "./plan.ts";
 import type { Batchable, Item, Section } from "./section.ts";
 import { devices, rules, sections } from "./sections.ts";
 
@@ -22,17 +22,21 @@ export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Ste
     plan.of(section).deletions.map((before) => ({
       ...roleOf(plan, section, { before }),
       description: `delete ${section.noun} ${before.name}`,
-      run: async () => section.remove?.(mesh, before.name, environment),
+      run: async () => section.remove?.(mesh, before, environment),
     })),
   );
-  const saves = sections.flatMap((section) =>
-    plan.of(section).saves.map(({ before, label, node, request, spec }) => ({
-      ...roleOf(plan, section, { before, spec }),
-      description: `${before === undefined ? "create" : "update"} ${label} (line ${node.line})`,
-      run: () => section.save(mesh, request ?? spec, before, environment),
-      batch: section.batchable?.(request ?? spec, before),
-    })),
-  );
+  const saves = sections
+    .flatMap((section) => plan.of(section).saves.map((save) => ({ section, save })))
+    .toSorted((one, other) => Number(one.save.needsOthers ?? false) - Number(other.save.needsOthers ?? false))
+    .map(({ save, section }) => {
+      const { before, node, request, spec } = save;
+      return {
+        ...roleOf(plan, section, { before, spec }),
+        description: `${actionOf(section, save)} (line ${node.line})`,
+        run: () => section.save(mesh, request ?? spec, before, environment),
+        batch: section.batchable?.(request ?? spec, before),
+      };
+    });
   const { location, timeZone } = plan;
   const settings: Step[] = [];
   if (timeZone !== undefined)

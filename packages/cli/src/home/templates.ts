@@ -41,7 +41,7 @@ export const templates: Section<TemplateSpec> = {
       .map(({ name }) => name),
   details: changeLines,
   save: (mesh, spec, before) => mesh.call(setTemplate, requestFor(spec, before)),
-  remove: (mesh, name) => mesh.call(deleteTemplate, { name }),
+  remove: (mesh, { name }) => mesh.call(deleteTemplate, { name }),
 };
 
 /** It allows deletions only if the plan has shown some. */

@@ -13,7 +13,7 @@ views:
 it("saves a view after the devices and sequences of the same file", async () => {
   const { apply, writes } = createMesh();
   await apply(HOME);
-  expect(writes.at(-1)).toBe("views.set hall");
+  expect(writes.at(-1)).toBe("views.apply-item hall");
 });
 
 it("exports views so that applying the export changes nothing", async () => {

@@ -57,6 +57,19 @@ type Details = Partial<Omit<ProcedureDefinition, "http" | "input" | "name" | "ou
   readonly http?: Partial<HttpBinding>;
 };
 
+/** How a kind's section of the home file differs from the usual one, which has its specs. */
+export interface FileForm<Spec> {
+  /** The section's key. By default the kind, in camel case. */
+  readonly section?: string;
+  /** The fields of an item, which must include the key. A spec's other fields are left out. */
+  readonly schema?: z.ZodObject;
+  /** Makes a spec of what `schema` has parsed. */
+  toSpec?(this: void, item: never): Spec;
+  fromSpec?(this: void, spec: Spec): object;
+  /** The command that makes one, if it takes something that no file has. A file then only lists them. */
+  readonly madeBy?: string;
+}
+
 export interface ResourceDeclaration<
   Kind extends string,
   Spec extends z.ZodObject,
@@ -92,6 +105,8 @@ export interface ResourceDeclaration<
   readonly verbs?: readonly Verb[];
   /** Changes to the definitions of the standard procedures. */
   readonly details?: Partial<Record<ResourceVerb, Details>>;
+  /** `pictl apply` saves a spec with the store's `check` alone. Set `madeBy` if a procedure of the kind demands more. */
+  readonly file?: FileForm<z.output<Spec>>;
   /** Replaces each id of a node in a spec. Backups find a node's successor with it, and home files use names. */
   mapNodes?(this: void, spec: z.output<Spec>, replace: (node: NodeId) => NodeId): z.output<Spec>;
 }
@@ -148,6 +163,8 @@ export interface ResourceKind<Spec extends object = object, Shown = unknown> {
   readonly needsPassword?: boolean;
   readonly page: string;
   readonly rights: ResourceRights;
+  readonly changes?: ChangeKind;
+  readonly file?: FileForm<Spec>;
   readonly procedures: Partial<Record<ResourceVerb, ProcedureDefinition>>;
   mapNodes?(this: void, spec: Spec, replace: (node: NodeId) => NodeId): Spec;
   /** The name of a spec or of a procedure's input: the fields of its key, joined by slashes. Without a key, it is the kind. */

@@ -2,7 +2,6 @@
 import { type Labelled, labelMatcher } from "@pi-controller/roster";
 import { fieldError, MeshError, type NodeId, parseJson, readNumber, yesOrNo } from "@pi-controller/schema";
 import {
-  byPrecedence,
   type FlagDefinition,
   type FlagType,
   type FlagUpdate,
@@ -14,7 +13,6 @@ import {
   type Override,
   type OverrideTarget,
   typeOfFlagValue,
-  withSortedTerms,
 } from "./contract/index.ts";
 
 export interface FlagNode extends Labelled {
@@ -45,8 +43,12 @@ export function withUpdate(current: FlagDefinition | undefined, update: FlagUpda
   const knownType = update.type ?? current?.type;
   const value = readValue(update, knownType) ?? current?.value;
   if (value === undefined) throw invalid("value", "is required for a new flag");
+  const type = knownType ?? typeOfFlagValue(value);
+  // Before they are sorted, so that an error has the index that was given.
+  for (const [index, each] of (update.overrides ?? []).entries())
+    requireType(each.value, type, `overrides[${index}].value`);
   return checked({
-    type: knownType ?? typeOfFlagValue(value),
+    type,
     value,
     description: update.description ?? current?.description ?? "",
     overrides: update.overrides === undefined ? (current?.overrides ?? []) : normalized(update.overrides),
@@ -88,10 +90,12 @@ function readValue({ text, value }: GivenValue, type: FlagType | undefined): Fla
   return type === undefined && losesDigits ? text : parsed;
 }
 
-function readTarget({ labels, node }: OverrideTarget): OverrideTarget {
+/** @param prefix of the fields in an error, such as `overrides[0].` */
+function readTarget({ labels, node }: OverrideTarget, prefix = ""): OverrideTarget {
   if (labels === undefined && node !== undefined) return { node };
-  if (labels === undefined || node !== undefined) throw invalid("node", "specify either node or labels");
-  labelMatcher(labels, "labels");
+  if (labels === undefined || node !== undefined)
+    throw invalid(`${prefix}node`, "specify either node or labels");
+  labelMatcher(labels, `${prefix}labels`);
   return { labels: withSortedTerms(labels) };
 }
 
@@ -100,10 +104,24 @@ function isSameTarget(one: OverrideTarget, other: OverrideTarget): boolean {
 }
 
 function normalized(given: readonly Override[]): Override[] {
-  const overrides = given.map((override) => ({ ...readTarget(override), value: override.value }));
+  const overrides = given.map((override, index) => ({
+    ...readTarget(override, `overrides[${index}].`),
+    value: override.value,
+  }));
   const targets = new Set(overrides.map(({ labels, node }) => JSON.stringify([labels, node])));
   if (targets.size < overrides.length) throw invalid("overrides", "must not repeat a node or selector");
   return byPrecedence(overrides);
+}
+
+/** Sorts the terms of a selector, so that each set of labels has one spelling. */
+function withSortedTerms(selector: string): string {
+  return [...new Set(selector.split(","))].toSorted().join(",");
+}
+
+/** Nodes first, then selectors with more terms. The sort is stable, so ties keep their order. */
+function byPrecedence(overrides: readonly Override[]): Override[] {
+  const specificity = ({ labels }: Override) => labels?.split(",").length ?? Number.MAX_SAFE_INTEGER;
+  return overrides.toSorted((one, other) => specificity(other) - specificity(one));
 }
 
 function checked(definition: FlagDefinition): FlagDefinition {

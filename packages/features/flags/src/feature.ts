@@ -4,7 +4,7 @@ import { deleterByName } from "@pi-controller/feature/signing";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type Flag, type FlagSpec, flags } from "./contract/index.ts";
-import type { FlagNode } from "./definition.ts";
+import { type FlagNode, withUpdate } from "./definition.ts";
 import type { manifest } from "./manifest.ts";
 import { formerFlags } from "./migrations/index.ts";
 import { flagView, readProcedures, writeProcedures } from "./procedures.ts";
@@ -32,6 +32,7 @@ export interface FlagsPorts {
 export function flagsFeature(context: FlagsContext, { endGrants }: FlagsPorts): FlagsFeature {
   const { clock, events, nodes, roster } = context;
   const store = new ResourceStore<FlagSpec, Flag>(context, flags, {
+    check: (flag) => ({ name: flag.name, ...withUpdate(undefined, flag) }),
     show: flagView,
     async afterEdit({ after, name, revision }, call) {
       const data = { name, revision, by: call.requester.userName };

@@ -38,7 +38,7 @@ export class Tablets {
       show: (stored) => this.describe(stored),
       // Only its code proves that the tablet is still in the right hands.
       restorable: (pairing, backup) => {
-        if (backup === undefined) return "Pair that tablet again under another name, and discard this edit.";
+        if (backup === undefined) return "Pair that tablet again with its code, under a name that is free.";
         const paired = this.#pairedAs(pairing)?.spec;
         if (paired !== undefined || this.store.idOf(pairing.name) === undefined) return paired ?? pairing;
         return "It was removed after this backup. Pair it again with its code";

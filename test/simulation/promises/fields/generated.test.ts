@@ -7,7 +7,7 @@ import { settingsOfKind, settingsOfSource } from "@pi-controller/devices/contrac
 import { expect, it } from "vitest";
 import { builtInCommands } from "../../../../packages/cli/src/built-in.ts";
 import { homeText } from "../../../../packages/cli/src/home/export.ts";
-import type { Item, Section } from "../../../../packages/cli/src/home/section.ts";
+import { type Item, isSingle, type Section } from "../../../../packages/cli/src/home/section.ts";
 import { devices, isSequence, rules, sections } from "../../../../packages/cli/src/home/sections.ts";
 import type { Field } from "../../../../packages/cli/src/input/fields.ts";
 import { sample } from "../../../support/sample.ts";
@@ -100,10 +100,11 @@ it.each(sections)("reads each field of $key alike in a home file and in its expo
     const parsed = section.schema.parse(input) as Item;
     const { schema }: Section = isSequence(parsed) ? rules : section;
     const item = schema.parse(input) as Item;
+    const fileWith = (fields: object) => ({ [section.key]: isSingle(section) ? fields : [fields] });
     const texts = Object.entries(fileSpellings).map(
-      ([reader, write]) => [reader, write({ [section.key]: [input] })] as const,
+      ([reader, write]) => [reader, write(fileWith(input))] as const,
     );
-    for (const [reader, text] of [...texts, ["export", homeText({ [section.key]: [item] })] as const])
+    for (const [reader, text] of [...texts, ["export", homeText(fileWith(item))] as const])
       await compare(`${reader}: ${section.key} ${label}`, item, () => readHomeItem(text));
   }
   expect(differences).toEqual([]);

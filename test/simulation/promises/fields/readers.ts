@@ -50,7 +50,10 @@ export async function readHomeItem(text: string, path = "home.yaml"): Promise<un
     { channelsOf: async () => [], lookup: names },
     new Problems(path),
   );
-  return [...sections.values()].flat()[0]?.spec;
+  const [item] = [...sections].flatMap(([section, items]) =>
+    items.map(({ spec }) => section.write?.(spec, new Map()) ?? spec),
+  );
+  return item;
 }
 
 /** The first plan or change that a hand-written command asks an empty mesh for. @throws its error, if it gets no further */

@@ -5,6 +5,7 @@ import { conditionSchema } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import yaml from "yaml";
 import type * as z from "zod";
+import { isSingle } from "../../../../packages/cli/src/home/section.ts";
 import { sections } from "../../../../packages/cli/src/home/sections.ts";
 import { accepts, type Field, fieldsOf } from "../../../support/valid-input.ts";
 import { type Input, takesTimeOfDay, valueAt } from "./cases.ts";
@@ -46,8 +47,8 @@ const inCommands = commands.flatMap((command) =>
     label: `${command.name} ${field.path.join(".")}`,
   })),
 );
-const inHomeFiles = sections.flatMap(({ key, schema }) =>
-  timeFieldsOf(schema).map((field) => ({ key, field })),
+const inHomeFiles = sections.flatMap((section) =>
+  timeFieldsOf(section.schema).map((field) => ({ section, field })),
 );
 
 it("finds the times of rules, thermostats and the update window", () => {
@@ -85,8 +86,9 @@ describe.each(SPELLINGS)("$typed is stored as $standard", ({ standard, typed }) 
   });
 
   it("by a home file", async () => {
-    for (const { field, key } of inHomeFiles) {
-      const item = await readHomeItem(unquotedYaml({ [key]: [field.inputWith(typed)] }));
+    for (const { field, section } of inHomeFiles) {
+      const given = field.inputWith(typed);
+      const item = await readHomeItem(unquotedYaml({ [section.key]: isSingle(section) ? given : [given] }));
       expect(valueAt(item, field.path), field.path.join(".")).toBe(standard);
     }
   });

@@ -19,6 +19,8 @@ const HEADER = Array.from({ length: 28 }, (_, gpio) => ({
   reservation: gpio === 26 ? "held" : null,
 }));
 
+const EMPTY_LISTS = ["apps", "clusters", "node-templates", "roles", "users"].map((noun) => `${noun}.list`);
+
 type Stored = Record<string, unknown> & { name: string };
 
 /** Stores what it is sent. The integration test runs the same commands against real peers. */
@@ -44,8 +46,6 @@ export function createMesh(rights?: readonly Rule[]) {
       settings: z.object(deviceSettingsSchema.shape).parse(fields),
     }),
     rules: (rule: Stored) => ruleWithTimeZone(rule as RuleRequest, () => String(timeZone)),
-    views: (view: Stored) => view,
-    flags: (flag: Stored) => flag,
     jobs: ({ name, paused, secrets, ...spec }: Stored) => ({
       ...{ id: name, name, kind: "schedule", state: paused ? "paused" : "scheduled" },
       ...{
@@ -56,15 +56,16 @@ export function createMesh(rights?: readonly Rule[]) {
   };
   async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
     if (procedure === saveBatch.name) return runBatch(saveBatch.input.parse(input).saves);
+    if (/-items?$/.test(procedure)) return serveItems(procedure, input);
     if (procedure === "location.set") location = readLocation(String(input["location"]));
     if (procedure.startsWith("location.")) return { location };
     if (procedure === "time-zone.set") {
       timeZone = input["timeZone"];
       return { inOtherZones: [] };
     }
-    if (["apps.list", "clusters.list", "node-templates.list"].includes(procedure)) return { items: [] };
+    if (EMPTY_LISTS.includes(procedure)) return { items: [] };
     if (procedure === "nodes.list") return { items: nodes, nextCursor: null };
-    const [section, verb] = procedure.split(".") as [keyof typeof stored, string];
+    const [section, verb] = procedure.split(".") as [keyof typeof views, string];
     const items = stored[section];
     const name = (input["id"] as string | undefined) ?? input.name;
     if (verb === "plan") return {};
@@ -79,6 +80,18 @@ export function createMesh(rights?: readonly Rule[]) {
     writes.push(`${procedure} ${name}`);
     if (verb === "delete") return items.delete(name);
     return items.set(name, verb === "pause" ? { ...items.get(name), name, paused: true } : input);
+  }
+  /** The procedures of a declared kind. */
+  function serveItems(procedure: string, { dryRun, item, name }: Stored): unknown {
+    const [kind = "", verb] = procedure.split(".");
+    const items = stored[kind as keyof typeof stored] ?? new Map<string, Stored>();
+    if (verb === "export-items")
+      return { items: [...items.values()].map((each) => ({ item: each, revision: "1" })) };
+    if (dryRun === true) return { item, warnings: [] };
+    writes.push(`${procedure} ${name}`);
+    if (verb === "prune-item") items.delete(name);
+    else items.set(name, item as Stored);
+    return { item, warnings: [] };
   }
   async function runBatch(saves: readonly BatchedSave[]): Promise<unknown> {
     batches.push(saves.map(({ input }) => String(input["name"])));

@@ -20,6 +20,8 @@ export interface EditOptions {
   readonly replaces?: Edit;
   /** Parts without an edit that are signed even if they stay as `Behaviour.initial` has them. */
   readonly confirms?: readonly string[];
+  /** Gets the spec that the kind's checks have made of the update, also in a dry run. */
+  readonly onChecked?: (spec: object | undefined) => void;
 }
 
 const UNEDITED = { revision: 0, changedAt: "1970-01-01T00:00:00Z", changedBy: "", version: 0, signature: "" };
@@ -132,6 +134,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       const wanted = (await update(before)) ?? this.behaviour.initial?.(id);
       const checked = await this.#checked({ id, name, before }, wanted, call);
       const after = checked && (this.secret?.seal(id, before, checked) ?? checked);
+      options.onChecked?.(after);
       const drafts = await this.#draftsFor(id, { before, after }, options);
       const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
       const commit = () => this.log.commit(resource, drafts, call);

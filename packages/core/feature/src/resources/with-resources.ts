@@ -3,6 +3,7 @@ import type { ResourceVerb } from "@pi-controller/procedures/resource";
 import type { BackupPart } from "../backup.ts";
 import type { Feature } from "../index.ts";
 import { backupOf } from "./backup-part.ts";
+import { fileImplementations } from "./file-items.ts";
 import { historyOf, historyProcedure, undo } from "./history.ts";
 import { confirmed } from "./password.ts";
 import { conflictsOf, signedRecordsOf } from "./review.ts";
@@ -29,6 +30,7 @@ export function withResources<Own extends object>(
     procedures: [
       ...stores.flatMap(standardProcedures).filter(({ definition }) => !replaced.has(definition)),
       ...stores.map(historyProcedure),
+      ...stores.flatMap(fileImplementations),
       ...backups.map(({ procedure }) => procedure),
       ...(own.procedures ?? []),
     ],

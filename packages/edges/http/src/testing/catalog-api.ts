@@ -2,9 +2,11 @@
 // takes any input and records that it ran, so a new procedure needs neither a sample request nor a fixture.
 import { Readable } from "node:stream";
 import { Gateway } from "@pi-controller/access";
+import { kinds } from "@pi-controller/client/kinds";
 import { type Definition, definitions } from "@pi-controller/client/procedures";
 import { implement, type ProcedureDefinition, pollSchema } from "@pi-controller/procedures";
 import { type DownloadDefinition, implementDownload } from "@pi-controller/procedures/download";
+import { fileProcedures } from "@pi-controller/procedures/resource-file";
 import { implementUpload, type UploadDefinition } from "@pi-controller/procedures/upload";
 import { seededRandom, silentLogger, stopAll, systemClock } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -21,8 +23,10 @@ export const isDownload = (definition: Definition): definition is DownloadDefini
 export const isProcedure = (definition: Definition): definition is ProcedureDefinition =>
   !isUpload(definition) && !isDownload(definition);
 
+const ofHomeFiles = kinds.flatMap((kind) => Object.values<ProcedureDefinition>(fileProcedures(kind)));
+
 /** The catalog's definitions with their names, routes, rights and effects, but with schemas that accept anything. */
-export const standIns: readonly Definition[] = definitions.map((definition) => {
+export const standIns: readonly Definition[] = [...definitions, ...ofHomeFiles].map((definition) => {
   const fields = Object.keys(definition.input.shape).map((field) => [field, z.any().optional()] as const);
   const input = z.object(Object.fromEntries(fields));
   if (!isProcedure(definition) || definition.http === undefined) return { ...definition, input };

@@ -12,12 +12,13 @@ import {
   historyEntrySchema,
   MAX_FLAG_BYTES,
   MAX_FLAGS,
+  MAX_OVERRIDES,
   overrideSchema,
   selectorSchema,
+  typeOfFlagValue,
 } from "./schemas.ts";
 
 export * from "./schemas.ts";
-export * from "./standard-form.ts";
 
 const path = "/api/v2/flags";
 const valuesPath = "/api/v2/flag-values";
@@ -47,6 +48,26 @@ const valuesQuerySchema = z.strictObject({
 });
 export type ValuesQuery = z.infer<typeof valuesQuerySchema>;
 
+/** A flag in a home file. */
+const fileItemSchema = z.strictObject({
+  name,
+  value: flagValueSchema.describe("Its default value, which also gives its type"),
+  description: definitionSchema.shape.description.default("").describe("What the flag is for"),
+  overrides: z
+    .array(
+      z.strictObject({
+        node: overrideSchema.shape.node.describe("The node that it is for"),
+        labels: overrideSchema.shape.labels.describe(
+          "The labels that it is for, such as room=garden,role=pump",
+        ),
+        value: flagValueSchema.describe("The value there"),
+      }),
+    )
+    .max(MAX_OVERRIDES)
+    .default([])
+    .describe("Other values for some nodes; each has node or labels"),
+});
+
 export const flags = defineResource({
   kind: "flags",
   noun: "flag",
@@ -58,6 +79,10 @@ export const flags = defineResource({
     get: { summary: "Show a flag with its overrides", http: { isConditional: true } },
     // It can be undone.
     delete: { effect: "write" },
+  },
+  file: {
+    schema: fileItemSchema,
+    toSpec: (flag: z.output<typeof fileItemSchema>) => ({ ...flag, type: typeOfFlagValue(flag.value) }),
   },
   mapNodes: (flag, replace) => ({
     ...flag,

@@ -72,6 +72,11 @@ export const flagValuesSchema = z.object({
 });
 export type FlagValues = z.infer<typeof flagValuesSchema>;
 
+export function typeOfFlagValue(value: FlagValue): FlagType {
+  const type = typeof value;
+  return type === "boolean" || type === "number" || type === "string" ? type : "json";
+}
+
 function fitsDepth(value: unknown, depth: number): boolean {
   if (typeof value !== "object" || value === null) return true;
   return depth > 0 && Object.values(value).every((inner) => fitsDepth(inner, depth - 1));

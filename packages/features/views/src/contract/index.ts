@@ -129,10 +129,16 @@ export const tablets = defineResource({
   page: "views",
   rights: { list: mayList, get: mayList, save: mayPair },
   changes: "credentials",
-  verbs: ["list", "delete", "history"],
+  verbs: ["list", "delete", "history", "undo"],
+  file: { schema: z.strictObject({ name: tabletName, view: name }), madeBy: "pictl views tablets pair" },
   details: {
     list: { summary: "List the wall tablets" },
     delete: { summary: "Remove a wall tablet, which logs it out", announcement: "removed a wall tablet" },
+    undo: {
+      summary: "Undo the pairing of a wall tablet",
+      description: "A removal cannot be undone: pair the tablet again with its code.",
+      announcement: "undid the pairing of a wall tablet",
+    },
   },
 });
 export const { list: listTablets, delete: deleteTablet, history: getTabletHistory } = tablets.procedures;

@@ -1,0 +1,84 @@
+// The sections that follow from the declarations of resources.
+import { isDeepStrictEqual } from "node:util";
+import { askPassword, plainText } from "@pi-controller/cli-kit";
+import { kinds } from "@pi-controller/client/kinds";
+import type { ResourceKind } from "@pi-controller/procedures/resource";
+import { accessOf, fileProcedures, itemSchemaOf } from "@pi-controller/procedures/resource-file";
+import { type ViewSpec, views as viewsKind } from "@pi-controller/views/contract";
+import * as z from "zod";
+import { ifAllowed } from "../if-answered.ts";
+import { changesBetween } from "../output/changes.ts";
+import type { Item, Section } from "./section.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A resource of a declared kind. Its name is its key, which may be several fields or none. */
+export interface DeclaredItem<Spec = Fields> extends Item {
+  readonly fields: Spec;
+  /** Only an item of the mesh has one. */
+  readonly revision?: string;
+}
+
+/** Their checks need the devices as they will be after the plan. */
+export const views = sectionOf(viewsKind) as unknown as Section<DeclaredItem<ViewSpec>>;
+
+/** The sections of all other kinds, in order of their keys. */
+export const declaredSections: readonly Section[] = kinds
+  .filter(({ kind }) => kind !== viewsKind.kind)
+  .map(sectionOf)
+  .toSorted((one, other) => one.key.localeCompare(other.key, "en"));
+
+function sectionOf(kind: ResourceKind): Section<DeclaredItem> {
+  const { file, key, limit, mapNodes, needsPassword, noun, rights } = kind;
+  const { list, remove, save } = fileProcedures(kind);
+  const itemOf = (fields: Fields): DeclaredItem => ({
+    name: key.length === 0 ? "" : kind.nameOf(fields),
+    fields,
+  });
+  const keyOf = ({ fields }: DeclaredItem) => Object.fromEntries(key.map((field) => [field, fields[field]]));
+  const requestOf = (item: DeclaredItem, before: DeclaredItem | undefined) => ({
+    ...keyOf(item),
+    item: item.fields,
+    revision: before?.revision ?? "none",
+  });
+  return {
+    key: file?.section ?? kind.kind.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
+    noun,
+    limit,
+    schema: itemSchemaOf(kind),
+    keyFields: key,
+    // As it is sent, without undefined fields.
+    read: (fields) => itemOf(JSON.parse(JSON.stringify(fields)) as Fields),
+    write: ({ fields }, nodeNames) => mapNodes?.(fields, (id) => nodeNames.get(id) ?? id) ?? fields,
+    satisfies: (stored, wanted) => isDeepStrictEqual(stored.fields, wanted.fields),
+    details: ({ fields }, before) => (before === undefined ? [] : changesBetween(before.fields, fields)),
+    accessFor: (verb, { fields }) => accessOf(verb === "delete" ? rights.delete : rights.save, fields),
+    ...(needsPassword && { needsPassword: ["saves"] }),
+    obstacle: (_item, before) => obstacleOf(kind, before === undefined),
+    async load(mesh) {
+      // A login may be limited to the other sections.
+      const { items = [] } = (await ifAllowed(mesh.call(list, {}))) ?? {};
+      return items.map(({ item, revision }) => ({ ...itemOf(item), revision }));
+    },
+    ...(save && {
+      preview: async (mesh, item, before) =>
+        itemOf((await mesh.call(save, { ...requestOf(item, before), dryRun: true })).item),
+    }),
+    async save(mesh, item, before, environment) {
+      const password = needsPassword && { password: await askPassword(environment) };
+      const { warnings = [] } =
+        (save && (await mesh.call(save, { ...requestOf(item, before), ...password }))) ?? {};
+      for (const warning of warnings)
+        environment.terminal.note(`${plainText(`Warning: ${noun} ${item.name}: ${warning}.`)}\n`);
+    },
+    ...(remove && {
+      remove: (mesh, item) => mesh.call(remove, { ...keyOf(item), revision: item.revision ?? "none" }),
+    }),
+  };
+}
+
+function obstacleOf({ file, secret, spec }: ResourceKind, isNew: boolean): string | undefined {
+  if (file?.madeBy !== undefined) return `Run: ${file.madeBy}`;
+  const needsSecret = secret !== undefined && !z.safeParse(spec.shape[secret] as z.ZodType, null).success;
+  return isNew && needsSecret ? "It has a secret, so add it with its own command first" : undefined;
+}

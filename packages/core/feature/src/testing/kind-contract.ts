@@ -108,7 +108,8 @@ export function describeKind<Spec extends object>(
       const saved = part && (await savedBy(part));
       const secrets = part && (await heldBy(part));
       await save("a", undefined);
-      expect(read("b")).toBeUndefined();
+      const unedited = storeAt("b").behaviour.initial?.(kind.nameOf(specs[0]));
+      expect(read("b")).toEqual(unedited);
       const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) });
       const comparison = await part?.compare?.(saved, {
         ...request,
@@ -117,7 +118,7 @@ export function describeKind<Spec extends object>(
         successorOf: (node) => node,
       });
       await run(applyAll(comparison?.differences ?? []));
-      expect(read("b")).toEqual(part && specs[0]);
+      expect(read("b")).toEqual(part ? specs[0] : unedited);
     });
   });
 }

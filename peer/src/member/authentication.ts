@@ -180,7 +180,7 @@ export function createAuthentication(config: Config, components: AuthenticationC
   let logins: Promise<MeshLogins> | undefined;
   const bearers = { failover, findTablet, jobRuns, onUsed };
   const authenticator = new CredentialAuthenticator({ ...common, ...bearers, sessions: store, node });
-  const apiTokens = new ApiTokens({ trust, keyring }, { node });
+  const apiTokens = new ApiTokens({ trust, keyring, validSignatures }, { node });
   return {
     useCases: {
       authenticator,

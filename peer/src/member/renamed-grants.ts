@@ -1,6 +1,6 @@
 // Carries the rights to a device over to its new name.
 import { isDeepStrictEqual } from "node:util";
-import { NO_TAKEOVER, putRole } from "@pi-controller/access/contract";
+import { putRole } from "@pi-controller/access/contract";
 import type { Renaming } from "@pi-controller/device-model";
 import type { MeshContext } from "@pi-controller/feature";
 import type { CallContext } from "@pi-controller/procedures";
@@ -94,7 +94,7 @@ async function saveRole(
   return async () => {
     // An edit that somebody has made since must stand.
     if (isDeepStrictEqual(trust.view.roles.get(name)?.rules, after))
-      await calls.call(putRole, { name, rules: before, ...NO_TAKEOVER, password }, call);
+      await calls.call(putRole, { name, rules: before, password }, call);
   };
 }
 

@@ -4,6 +4,7 @@ import {
   authorize,
   CertificateUseCases,
   ExpiryWarnings,
+  keepSignatures,
   type SecurityUseCases,
   sessionStatus,
 } from "@pi-controller/access";
@@ -112,7 +113,7 @@ export interface MemberSecurity extends CoreSecurity, Pick<Authentication, "obse
 
 /** Assembles a member's authentication, authorisation, certificates, enrolment and audit log. Starts nothing. */
 export function createMemberSecurity(config: Config, components: MemberSecurityComponents): MemberSecurity {
-  const { context, featurePorts, features, nodeKey, roster, trust } = components;
+  const { context, featurePorts, nodeKey, roster, trust } = components;
   const { component } = context;
   const { node } = nodeKey;
   const nameOf = (id: NodeId) => roster.nameOf(id);
@@ -128,7 +129,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     jobRuns: deferredJobRuns(() => featurePorts().jobRuns),
     findTablet: (keyHash) => featurePorts().findTablet(keyHash),
     onUsed: (id) => expiry.noteUse(id),
-    validSignatures: () => validSignatures(features(), component("users").logger),
+    validSignatures: () => signaturesIn(components),
     // Signs what has been waiting for the authority key; usually nothing.
     async onAuthorityUnlocked(key) {
       await publishOverdue(trust, key);
@@ -147,6 +148,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     openPendingNetwork: () => openPendingNetwork(component("network")),
     wipe: () => markForgetting(config.dataDir),
     signCertificates,
+    beforeRetirement: (key) => keepSignaturesOfDeparted(components, key),
     certifyJoinToken: (key, token) => createTokenAuthority(certifier, key, token),
   });
   const signing = { signCertificates: certifyListed, places: placesOf(components, names) };
@@ -205,6 +207,23 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
     ],
     late: [authentication.sessions, authentication.failoverCleanup, expiry, enrolment, inquiry, ...upkeep],
   };
+}
+
+function signaturesIn({
+  context,
+  features,
+}: Pick<MemberSecurityComponents, "context" | "features">): Promise<string[]> {
+  return validSignatures(features(), context.component("users").logger);
+}
+
+async function keepSignaturesOfDeparted(
+  components: MemberSecurityComponents,
+  key: AuthorityKey,
+): Promise<void> {
+  const { trust } = components;
+  const nodes = [...trust.view.revocations.values()].flatMap(({ by, node }) => (by === node ? [node] : []));
+  if (nodes.length > 0)
+    await keepSignatures({ trust, validSignatures: () => signaturesIn(components) }, { nodes }, key);
 }
 
 const certifyAppHost: typeof createAppAuthority = async (...args) =>
@@ -302,7 +321,7 @@ function createCertificates(
 
 function createCertificateUseCases(
   { hsts }: Config,
-  { context, events, nodeKey: { node }, roster, trust }: MemberSecurityComponents,
+  { context, events, features, nodeKey: { node }, roster, trust }: MemberSecurityComponents,
   parts: Pick<
     ConstructorParameters<typeof CertificateUseCases>[0],
     "certificates" | "keyring" | "places" | "signCertificates"
@@ -315,6 +334,7 @@ function createCertificateUseCases(
       node,
       trust,
       nodeName: (id) => roster.nameOf(id),
+      validSignatures: () => signaturesIn({ context, features }),
       onRootChanged: (change, data) => events.emit(`security.root.${change}`, { node, data }),
     },
     { hsts },

@@ -1,10 +1,9 @@
-import { memoryCollection } from "@pi-controller/document/simulated";
 import type { SignedRecord } from "@pi-controller/feature";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { HOUR_MS } from "@pi-controller/schema";
 import { testMesh } from "@pi-controller/trust/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { type SignatureWatchComponents, signatureWatch } from "./signature-watch.ts";
+import { signatureWatch } from "./signature-watch.ts";
 
 const TOKEN = "t0ken00000000001";
 
@@ -37,9 +36,7 @@ async function start() {
       { ...record, problem: trust.view.apiTokens.get(TOKEN)?.revoked ? "credential-revoked" : undefined },
     ],
   );
-  const messages: string[] = [];
-  const notices = new Map(["a", "b"].map((name) => [name, memoryCollection()]));
-  const documentOf = (name: string) => ({ collection: () => notices.get(name) });
+  const examined: (readonly string[])[] = [];
 
   async function run(durationMs = 20_000): Promise<void> {
     for (const stepMs of [durationMs - 10_000, 10_000]) {
@@ -47,18 +44,13 @@ async function start() {
       await vi.dynamicImportSettled();
     }
   }
-  async function watch(self: string, { wasAccepted = true } = {}) {
+  async function watch() {
     const service = signatureWatch({
       ...{ clock, trust, nodeKey: node.key, logger: silentLogger, random: seededRandom(1) },
       caughtUp: Promise.resolve(),
-      nodes: { self, all: () => [...notices.keys()] },
-      documents: {
-        own: documentOf(self),
-        node: documentOf,
-      } as unknown as SignatureWatchComponents["documents"],
-      signatures: { wasAccepted: async () => wasAccepted },
+      actsFor: () => false,
       sources: () => [{ kind: "job", list }],
-      onLapsed: ({ message }) => void messages.push(message),
+      onExamined: (_view, kinds) => void examined.push(kinds),
     });
     onTestFinished(() => service.stop());
     await service.start(new AbortController().signal);
@@ -66,21 +58,21 @@ async function start() {
     return service;
   }
   const use = () => trust.statement(`credential-use/${node.node}`)?.statement;
-  return { list, messages, revoke: () => publishToken(true).then(() => run()), run, use, watch };
+  return { examined, list, revoke: () => publishToken(true).then(() => run()), run, use, watch };
 }
 
 it("publishes the credentials that its records need only once", async () => {
   const { run, use, watch } = await start();
-  await watch("a");
+  await watch();
   await run(HOUR_MS);
   expect(use()).toMatchObject({ credentials: [TOKEN], version: 1 });
 });
 
 it("releases a credential without records only after running for an hour", async () => {
   const { list, run, use, watch } = await start();
-  await (await watch("a")).stop();
+  await (await watch()).stop();
   list.mockResolvedValue([]);
-  await watch("a");
+  await watch();
   expect(use()).toMatchObject({ credentials: [TOKEN] });
   await run(HOUR_MS);
   expect(use()).toMatchObject({ credentials: [] });
@@ -88,26 +80,15 @@ it("releases a credential without records only after running for an hour", async
 
 it("releases nothing while a feature cannot list its records", async () => {
   const { list, run, use, watch } = await start();
-  await watch("a");
+  await watch();
   list.mockRejectedValue(new Error("The database is damaged"));
   await run(HOUR_MS);
   expect(use()).toMatchObject({ credentials: [TOKEN] });
 });
 
-it("announces a lapse once, despite a second node and a restart", async () => {
-  const { messages, revoke, watch } = await start();
-  const first = await watch("a");
-  await watch("b");
+it("reports the kind of a record whose signature has just ended", async () => {
+  const { examined, revoke, watch } = await start();
+  await watch();
   await revoke();
-  expect(messages).toEqual([expect.stringContaining("A signature has lapsed: Service fan.")]);
-  await first.stop();
-  await watch("a");
-  expect(messages).toHaveLength(1);
-});
-
-it("does not announce a record that was never valid", async () => {
-  const { messages, revoke, watch } = await start();
-  await watch("a", { wasAccepted: false });
-  await revoke();
-  expect(messages).toEqual([]);
+  expect(examined).toEqual([[], ["job"]]);
 });

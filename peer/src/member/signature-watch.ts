@@ -6,15 +6,13 @@ import type { SignatureReviewComponents } from "./signature-review.ts";
 
 /** Lets the statements and records of one change arrive together. */
 const SETTLE_MS = 10_000;
-/** Nodes review one after the other, so that only the first announces a lapse. */
-const TURN_MS = 3_000;
 
 export type SignatureWatchComponents = SignatureReviewComponents &
   Pick<MeshContext, "caughtUp" | "clock" | "random">;
 
 /** Reviews the signed records after the start, every hour, and after a change that can end signatures. Start it after all features. */
 export function signatureWatch(components: SignatureWatchComponents): Service {
-  const { caughtUp, clock, nodes, trust } = components;
+  const { caughtUp, clock, trust } = components;
   const subscriptions = new Subscriptions();
   let isComplete = false;
   const reviews = new Reconciler(components, {
@@ -23,8 +21,7 @@ export function signatureWatch(components: SignatureWatchComponents): Service {
     retry: false,
   });
   const turn = new SingleTimer(clock, () => reviews.trigger());
-  const reviewSoon = (): void =>
-    turn.ensure(SETTLE_MS + TURN_MS * nodes.all().filter((node) => node < nodes.self).length);
+  const reviewSoon = (): void => turn.ensure(SETTLE_MS);
 
   function watch(): void {
     if (reviews.isStopped) return;

@@ -20,7 +20,7 @@ export function userSignatures(
   return { problemOf, wasAccepted: (digest) => accepted.has(digest) };
 }
 
-/** Lists the valid signatures of all features. One that fails is skipped, so that it cannot block a change of password. */
+/** Lists the valid signatures of all features. One that fails is skipped, so that it cannot block a withdrawal of access. */
 export async function validSignatures(features: readonly Feature[], logger: Logger): Promise<string[]> {
   const valid: string[] = [];
   for (const source of features.flatMap(({ signedRecords = [] }) => signedRecords)) {

@@ -1,4 +1,5 @@
 // The features for everyday use: sensors, devices, and what is built on them.
+import { formerRulesOf } from "@pi-controller/access";
 
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
@@ -173,7 +174,7 @@ function nameReferences(
   };
 }
 
-/** What such a user has set up goes on, even if its node was off and so missed the takeover. */
+/** What such a user has set up goes on. */
 function isRetired({ trust }: Member, userId: string): boolean {
   return trust.view.formerUsers?.get(userId) === "retired";
 }
@@ -182,8 +183,11 @@ function isActiveUser({ trust }: Member, id: string): boolean {
   return trust.view.users.get(id)?.disabled === false;
 }
 
+/** Includes the rights that were withdrawn in good order. */
 function userMay(member: Member, userId: string, access: Access): boolean {
   const { authorize, intents } = member.security.useCases;
   const user = intents.recallUser(userId);
-  return user !== undefined && authorize(user, access) === undefined;
+  if (user === undefined) return false;
+  if (authorize(user, access) === undefined) return true;
+  return authorize({ ...user, rules: formerRulesOf(member.trust.view, userId) }, access) === undefined;
 }

@@ -5,7 +5,6 @@ import {
   historyProcedures,
   lostSecretsWatch,
   mayHaveConflicts,
-  type SecurityProceduresComponents,
   securityProcedures,
   usersBackupPart,
 } from "@pi-controller/access";
@@ -23,7 +22,7 @@ import type { Implementation } from "@pi-controller/procedures";
 import { provisioningFeature } from "@pi-controller/provisioning";
 import { backgroundService } from "@pi-controller/runtime";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
-import { type SignaturesFeature, signaturesFeature } from "@pi-controller/signatures";
+import { signaturesFeature } from "@pi-controller/signatures";
 import { trustIntroduction } from "@pi-controller/trust";
 import * as z from "zod";
 import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
@@ -64,17 +63,16 @@ export function createSecurityFeatures(
   { apps, features, names, pins }: SecurityNeeds,
 ): SecurityFeatures {
   const replacement = createReplacement(member, context, features);
-  const signatures = createSignatures(member, context, features);
   return {
     replacement,
     security: withOrphanedGrants(
       member,
       context,
-      createSecurity(member, context(manifests.signatures), { apps, names, signatures, replacement }),
+      createSecurity(member, context(manifests.signatures), { apps, names, replacement }),
     ),
     identity: createIdentity(member, context, pins),
-    provisioning: createProvisioning(member, context, signatures),
-    signatures,
+    provisioning: createProvisioning(member, context),
+    signatures: createSignatures(member, context, features),
   };
 }
 
@@ -85,11 +83,9 @@ function createSecurity(
     apps,
     names,
     replacement,
-    signatures,
   }: {
     readonly apps: AppsFeature;
     readonly names: NodeNames;
-    readonly signatures: SignaturesFeature;
     readonly replacement: ReplacementFeature;
   },
 ): Feature {
@@ -106,7 +102,6 @@ function createSecurity(
         .catch((error: unknown) =>
           logger.warn({ error, node }, "Could not sign a new node's name and labels"),
         ),
-    takeOver: takeoverBy(member, signatures),
   });
   const history = new AccessHistory({ logger, ownEdits, trust: member.trust });
   return {
@@ -118,16 +113,6 @@ function createSecurity(
     backupParts: [usersBackupPart(member.trust)],
     ...createUserConflicts(member),
   };
-}
-
-function takeoverBy(
-  { security }: Member,
-  signatures: SignaturesFeature,
-): NonNullable<SecurityProceduresComponents["takeOver"]> {
-  return (removal, call, caller) =>
-    signatures.takeOver(removal, call, async (digest, validForMs) =>
-      security.useCases.intents.signWithKey(caller, digest, validForMs),
-    );
 }
 
 /** Makes the procedures that remove a node note its devices first. */
@@ -211,36 +196,25 @@ function createIdentity(
   );
 }
 
-function createProvisioning(
-  member: Member,
-  context: ContextFactory,
-  signatures: SignaturesFeature,
-): ReturnType<typeof provisioningFeature> {
+function createProvisioning(member: Member, context: ContextFactory): ReturnType<typeof provisioningFeature> {
   const { security } = member;
   return provisioningFeature(context(manifests.provisioning), {
     clusters: clusterMembership(member.procedures),
     enrolment: security.enrolment,
-    takeOver: takeoverBy(member, signatures),
     apiUrls: member.apiUrls,
     certificate: () => security.certificates.served().leaf,
   });
 }
 
 function createSignatures(
-  { events, nodeKey, trust }: Member,
+  { nodeKey, trust }: Member,
   context: ContextFactory,
   features: () => readonly Feature[],
-): SignaturesFeature {
+): Feature {
   const own = context(manifests.signatures);
   const sources = () => features().flatMap(({ signedRecords = [] }) => signedRecords);
-  const watch = signatureWatch({
-    ...own,
-    nodeKey,
-    sources,
-    trust,
-    onLapsed: (data) => events.emit("security.signatures.lapsed", { node: nodeKey.node, data }),
-  });
-  const ownedBy: NonNullable<Feature["ownedBy"]> = async (userId, call) =>
-    (await Promise.all(features().map(async (feature) => feature.ownedBy?.(userId, call) ?? []))).flat();
-  return { ...signaturesFeature(own, { ownedBy, sources }), services: [watch] };
+  const { noteExamined, ...feature } = signaturesFeature(own, { sources });
+  const actsFor = (userId: string) => features().some((each) => each.actsFor?.(userId) === true);
+  const watch = signatureWatch({ ...own, actsFor, nodeKey, sources, trust, onExamined: noteExamined });
+  return { ...feature, services: [watch] };
 }

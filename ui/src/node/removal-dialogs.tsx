@@ -10,10 +10,9 @@ import { useClient, useIdentity } from "../context.ts";
 import { shownName } from "../format/names.ts";
 import { Field, RadioField, useDraft } from "../forms/fields.tsx";
 import { filledIn } from "../forms/filled-in.ts";
-import { PasswordDialog } from "../forms/form.tsx";
+import { CONFIRMED_AT_OTHER_NODE, PasswordDialog } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { navigate } from "../route/location.ts";
-import { PlanLists, useRemovalPlan, WITH_TAKEOVER } from "../security/signatures/removal-plan.tsx";
 import { useSession } from "../session/session-context.ts";
 
 interface Properties {
@@ -66,19 +65,15 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
   const [{ typed, reason }, field] = useDraft({ typed: "", reason: "" });
   const [answer, setAnswer] = useState<"" | "no" | "yes">("");
   const stolen = answer === "yes";
-  const plan = useRemovalPlan({ kind: "node", id: node.id, stolen });
   const revoke = async (password: string) => {
-    const planned = !stolen && { planId: plan.value?.id };
-    const request = { ...filledIn({ reason: reason.trim() }), ...planned, stolen, password };
+    const request = { ...filledIn({ reason: reason.trim() }), stolen, password };
     const parsed = parseInput(revocationRequestSchema, request, "revocation");
     const send = async () => {
       onRevoking(true);
       try {
-        return await client.call(revokeNode, { ...parsed, id: node.id }, WITH_TAKEOVER);
+        return await client.call(revokeNode, { ...parsed, id: node.id }, CONFIRMED_AT_OTHER_NODE);
       } catch (error) {
         onRevoking(false);
-        // A second attempt needs the current plan.
-        plan.reload();
         throw error;
       }
     };
@@ -98,7 +93,7 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
       action="Revoke node"
       busyText="Revoking…"
       danger
-      disabled={typed.trim() !== node.name || answer === "" || (!stolen && plan.value === null)}
+      disabled={typed.trim() !== node.name || answer === ""}
       onSubmit={revoke}
       onClose={onClose}
     >
@@ -121,7 +116,6 @@ export function RevokeDialog({ node, onClose, onRevoking }: RevokeProperties) {
           ["yes", "Yes, or somebody else may have its card"],
         ]}
       />
-      <PlanLists plan={plan} takesOver={!stolen} />
       <Field
         label={`Type ${node.name} to confirm`}
         {...field("typed")}
@@ -148,6 +142,7 @@ function RevocationEffects({ node, stolen }: Pick<Properties, "node"> & { readon
       <p>Within seconds:</p>
       <ul class="bullets">
         <li>all other nodes stop accepting anything from it;</li>
+        <li>what was set up through it {stolen ? "is put up for review" : "keeps running"};</li>
         <li>sessions on it {stolen && "and API tokens created on it "}stop working.</li>
       </ul>
       <p>

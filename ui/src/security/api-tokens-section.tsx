@@ -31,7 +31,7 @@ import { useLoaded, useNameOf } from "../session/session-context.ts";
 import { RuleEditor } from "./roles/rule-editor.tsx";
 import { addDraft, type RuleDraft, rulesOf, ruleText } from "./roles/rules.ts";
 import { ShownOnceDialog } from "./shown-once-dialog.tsx";
-import { RemovalDialog, WITH_TAKEOVER } from "./signatures/removal-plan.tsx";
+import { RemovalDialog } from "./signatures/theft-choice.tsx";
 
 /** The user's API tokens, or those of all users. */
 export function ApiTokensSection() {
@@ -100,12 +100,11 @@ export function ApiTokensSection() {
       {creating && <CreateApiTokenDialog onDone={loaded.reload} onClose={() => setCreating(false)} />}
       {revoking !== null && (
         <RemovalDialog
-          removal={{ kind: "api-token", id: revoking.id }}
           title={`Revoke API token ${revoking.name}?`}
           action="Revoke token"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
-          onSubmit={(request) => client.call(revokeApiToken, { ...request, id: revoking.id }, WITH_TAKEOVER)}
+          onSubmit={(request) => client.call(revokeApiToken, { ...request, id: revoking.id }, CONFIRMED)}
           onDone={loaded.reload}
         >
           <p>Programs that use it lose access to all nodes within seconds.</p>

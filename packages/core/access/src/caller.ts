@@ -1,6 +1,6 @@
 import type { CallContext } from "@pi-controller/procedures";
 import type { Access, PrincipalView, Rule } from "@pi-controller/schema";
-import type { ActingUser, RequestOrigin, UserId } from "@pi-controller/trust";
+import type { RequestOrigin, UserId } from "@pi-controller/trust";
 
 /** An authenticated user, with the rights of the credential that they presented. */
 export interface Principal {
@@ -45,16 +45,21 @@ export interface LoginOrigin extends RequestOrigin {
 }
 
 /** The user on whose behalf a request runs, and where it came from. */
-export interface Acting
-  extends RequestOrigin,
-    Pick<CallContext, "beginChange" | "ifMatch" | "isDryRun">,
-    Pick<ActingUser, "beforeRemoval"> {
+export interface Acting extends RequestOrigin, Pick<CallContext, "beginChange" | "ifMatch" | "isDryRun"> {
   readonly principal: Principal;
   /** For a request that withdraws access: whether a thief may have used that. */
   readonly stolen?: boolean;
 }
 
-/** The fields that revoke an API token or client certificate. */
+/** Whether a request changes a credential. One that was revoked in good order can still be reported as stolen. */
+export function isNewRevocation(
+  credential: { readonly revoked: boolean; readonly stolen?: true | undefined },
+  { stolen }: Acting,
+): boolean {
+  return !credential.revoked || (stolen === true && credential.stolen !== true);
+}
+
+/** The fields that revoke an API token, client certificate or OpenID provider. */
 export function revocationBy({ stolen }: Acting): { readonly revoked: true; readonly stolen?: true } {
   return { revoked: true, ...(stolen === true && { stolen }) };
 }

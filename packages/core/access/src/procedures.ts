@@ -10,7 +10,6 @@ import {
   withDryRun,
 } from "@pi-controller/procedures";
 import { type Access, type Inventory, MeshError, type NodeId } from "@pi-controller/schema";
-import type { UserKey } from "@pi-controller/trust";
 import type * as z from "zod";
 import type { MeshAuditComponents } from "./audit/mesh-audit.ts";
 import type { Acting, Authorize, PresentedCredentials } from "./caller.ts";
@@ -46,12 +45,6 @@ export interface SecurityProceduresComponents extends Pick<MeshAuditComponents, 
     node: NodeId,
     chosen: Pick<Approval, "labels" | "name">,
     call: CallContext,
-  ) => Promise<void>;
-  /** Makes the caller the author of whatever depends on the access that ends. @throws MeshError if the removal must not follow */
-  readonly takeOver?: (
-    removal: contract.Removal & contract.Takeover,
-    call: CallContext,
-    caller: UserKey,
   ) => Promise<void>;
 }
 
@@ -162,61 +155,46 @@ export function securityProcedures(components: SecurityProceduresComponents): re
   ];
 }
 
-/** Has the caller take over what depends on the access that a request ends, unless that was stolen. */
-function takingOver(
-  { takeOver }: Pick<SecurityProceduresComponents, "takeOver">,
-  removal: contract.Removal | null,
-  request: contract.Takeover,
-  { by, call }: { readonly by: Acting; readonly call: CallContext },
-): Acting {
-  const stolen = contract.isStolen(request);
-  if (takeOver === undefined || removal === null || stolen) return { ...by, stolen };
-  const { planId } = request;
-  return { ...by, stolen, beforeRemoval: (caller) => takeOver({ ...removal, planId }, call, caller) };
+/** The caller of a request that withdraws access. */
+function withdrawing(by: Acting, request: Parameters<typeof contract.isStolen>[0]): Acting {
+  return { ...by, stolen: contract.isStolen(request) };
 }
 
 function removalProcedures(components: SecurityProceduresComponents): Implementation[] {
   const { apiTokens, certificates, enrolment, oidcProviders, users } = components.security;
-  const acting = takingOver.bind(undefined, components);
   return [
     withDryRun(
       local(contract.updateUser, async (request, by, _, call) => {
         const { id, planId: _plan, stolen: _stolen, takeOver: _takeOver, ...change } = request;
-        const isReset = change.newPassword !== undefined;
-        const removal = contract.removalOfChange(users.get(id, by), { ...change, isReset });
-        const admin = acting(removal, request, { by, call });
-        const user = await users.change(id, change, admin);
+        const user = await users.change(id, change, withdrawing(by, request));
         call.tell?.({ revision: users.revisionOf(id) });
         return user;
       }),
     ),
     withDryRun(
-      local(contract.removeUser, ({ id, password, ...request }, by, _, call) =>
-        users.remove(id, { password }, acting({ kind: "user", id }, request, { by, call })),
+      local(contract.removeUser, ({ id, password, ...request }, by) =>
+        users.remove(id, { password }, withdrawing(by, request)),
       ),
     ),
     withDryRun(
-      local(contract.putRole, async ({ name, planId, stolen, ...change }, by, _, call) => {
-        const removal = { kind: "role", id: name, rules: JSON.stringify(change.rules) } as const;
-        const role = await users.putRole(name, change, acting(removal, { planId, stolen }, { by, call }));
+      local(contract.putRole, async ({ name, planId: _plan, stolen, ...change }, by, _, call) => {
+        const role = await users.putRole(name, change, withdrawing(by, { stolen }));
         call.tell?.({ revision: revisionOfRole(role) });
         return role;
       }),
     ),
-    local(contract.revokeApiToken, ({ id, password, ...request }, by, _, call) =>
-      apiTokens.revoke(id, { password }, acting({ kind: "api-token", id }, request, { by, call })),
+    local(contract.revokeApiToken, ({ id, password, ...request }, by) =>
+      apiTokens.revoke(id, { password }, withdrawing(by, request)),
     ),
-    local(contract.revokeClientCertificate, ({ fingerprint: id, password, ...request }, by, _, call) => {
-      const admin = acting({ kind: "client-certificate", id }, request, { by, call });
-      return certificates.revokeClientCertificate(id, { password }, admin);
-    }),
-    local(contract.revokeOidcProvider, ({ id, password, ...request }, by, _, call) =>
-      oidcProviders.revoke(id, { password }, acting({ kind: "oidc-provider", id }, request, { by, call })),
+    local(contract.revokeClientCertificate, ({ fingerprint, password, ...request }, by) =>
+      certificates.revokeClientCertificate(fingerprint, { password }, withdrawing(by, request)),
     ),
-    local(contract.revokeNode, ({ id, ...request }, by, _, call) => {
-      const admin = acting({ kind: "node", id }, request, { by, call });
-      return enrolment.revoke(id, { ...request, retired: !contract.isStolen(request) }, admin);
-    }),
+    local(contract.revokeOidcProvider, ({ id, password, ...request }, by) =>
+      oidcProviders.revoke(id, { password }, withdrawing(by, request)),
+    ),
+    local(contract.revokeNode, ({ id, ...request }, by) =>
+      enrolment.revoke(id, { ...request, retired: !contract.isStolen(request) }, by),
+    ),
     local(contract.leaveMesh, (confirmation, by) => enrolment.leave(confirmation, by)),
   ];
 }
@@ -240,10 +218,7 @@ function meshLoginProcedures(components: SecurityProceduresComponents): Implemen
     request: contract.LogoutRequest,
     ...[by, requester, call]: Parameters<typeof callerOf>
   ): Promise<contract.LogoutResult> {
-    const kept = request.keepCurrent === true ? by.principal.credentialId : undefined;
-    const removal = id !== null && request.revokeTokens === true ? contract.removalOfTokens(id, kept) : null;
-    const acting = takingOver(components, removal, request, { by, call });
-    return (await meshLogins()).logOut(id, request, callerOf(acting, requester, call));
+    return (await meshLogins()).logOut(id, request, callerOf(withdrawing(by, request), requester, call));
   }
   return [
     local(contract.listSessions, async ({ all }, ...by) =>
@@ -291,11 +266,9 @@ function invitationProcedures(components: SecurityProceduresComponents): Impleme
     local(contract.inviteUser, async (request, by) =>
       withUrl(await (await security.invitations()).invite(request, by), by),
     ),
-    local(contract.reinviteUser, async ({ id, ...terms }, by, _, call) => {
-      const removal = contract.removalOfChange(security.users.get(id, by), { isReset: true });
-      const admin = takingOver(components, removal, terms, { by, call });
-      return withUrl(await (await security.invitations()).reinvite(id, terms, admin), by);
-    }),
+    local(contract.reinviteUser, async ({ id, ...terms }, by) =>
+      withUrl(await (await security.invitations()).reinvite(id, terms, withdrawing(by, terms)), by),
+    ),
   ];
 }
 

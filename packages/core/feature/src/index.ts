@@ -39,7 +39,7 @@ import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
 import type { Handover } from "./recovery/handover.ts";
 import type { OwnEdits } from "./resources/own-edits.ts";
-import type { OwnedObject, SignedRecordSource, UserSignatures } from "./signatures.ts";
+import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 import type { State, Vault } from "./state/index.ts";
 
 export type * from "./signatures.ts";
@@ -72,8 +72,8 @@ export interface Feature {
   readonly oldCardPart?: OldCardPart;
   /** The records that users sign for it. */
   readonly signedRecords?: readonly SignedRecordSource[];
-  /** What would stop with a user, besides their signed records. */
-  readonly ownedBy?: (userId: string, call: CallContext) => Promise<readonly OwnedObject[]>;
+  /** Whether something without a signature, such as a formula, acts with this user's rights. Their former rights are then kept. */
+  readonly actsFor?: (userId: string) => boolean;
   /** The problems of the things that it runs. */
   readonly problems?: ProblemSource;
   /** The edits of its resources that have lost to concurrent ones. */

@@ -33,7 +33,7 @@ export interface SignedCollectionComponents {
 }
 
 /**
- * What becomes of a record whose signature is not valid, for example because its signer was removed.
+ * What becomes of a record whose signature is not valid, for example because its signer's access was stolen.
  *
  * - `ends`: no node acts on it. For records that make nodes install or run something new.
  * - `persists`: nodes that have accepted it keep it, and others ignore it. For settings whose loss would break the mesh.
@@ -224,7 +224,7 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   }
 
   async list(): Promise<readonly SignedRecord[]> {
-    const { describe, isObsolete, removerOf, rightsOf, whenLapsed } = this.#options;
+    const { describe, isObsolete, removerOf, rightsOf } = this.#options;
     const all = await this.read();
     const listed: SignedRecord[] = [];
     for (const entry of this.#entries()) {
@@ -242,7 +242,6 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
         description: describe(value),
         problem,
         isInEffect,
-        stopsWith: whenLapsed === "ends" ? ["user", "api-token", "node"] : [],
         isObsolete: (await isObsolete?.(value, all)) ?? false,
         renew: (call) => this.renew(value, call),
         remove: isForged ? discard : (removerOf?.(value, all) ?? discard),

@@ -98,7 +98,10 @@ export interface UserEvidence {
 }
 
 export interface RecalledIntent {
-  /** With the user's current rights, which an API token's scope does not limit. Undefined if disabled or deleted. */
+  /**
+   * With the rights that the user had when their access was withdrawn, or else with their current ones. An API token's scope does not
+   * limit them. Undefined if the user was disabled or deleted without the signature being kept, as after a theft.
+   */
   readonly signer: Requester | undefined;
   /** Whether the user has been disabled or deleted as stolen since it was signed. */
   readonly isUserStolen?: boolean;
@@ -110,7 +113,7 @@ export interface RecalledIntent {
   readonly node?: NodeId;
   /** Whether the node on which it was signed is a member, or has left in good order. */
   readonly isNodeTrusted: boolean;
-  /** Only a valid one, which may have expired, lends a job its role. `gone`: it was deleted, or ended with a password or node. */
+  /** Only a valid one, which may have expired or been kept, lends a job its role. `gone`: it was deleted, or ended with a password or node. */
   readonly credential: "valid" | "revoked" | "gone";
 }
 

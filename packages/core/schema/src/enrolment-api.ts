@@ -82,12 +82,12 @@ export const joinTokenListSchema = z.object({ items: z.array(joinTokenViewSchema
 export const newJoinTokenSchema = joinTokenViewSchema.extend({ token: z.string() });
 export type NewJoinToken = z.infer<typeof newJoinTokenSchema>;
 
-/** Ties a takeover to the removal's plan that the user has seen. */
+/** Programs for 0.4.0 send it. */
 export const planIdSchema = z
   .string()
   .regex(/^[0-9a-f]{24}$/, "must be the id of a removal's plan")
   .optional()
-  .describe("Take over only if this plan is still current. pictl sends the one that it has shown");
+  .describe("Has no effect, because a removal takes nothing over");
 
 /** Body of `POST /api/v2/nodes/{id}/revoke`. */
 export const revocationRequestSchema = z.strictObject({
@@ -99,7 +99,7 @@ export const revocationRequestSchema = z.strictObject({
   stolen: z
     .boolean()
     .optional()
-    .describe("Its card was stolen: end its API tokens, and do not take over what was set up through it"),
+    .describe("Its card was stolen: end its API tokens, and put what was set up through it up for review"),
   retired: z.boolean().optional().describe("The opposite of stolen, and the default"),
   planId: planIdSchema,
   password: passwordSchema,

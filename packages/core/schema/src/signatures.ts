@@ -12,7 +12,7 @@ export const signatureProblemSchema = z.enum([
   "credential-revoked",
   /** Its API token or client certificate no longer exists, so it cannot be checked. */
   "credential-unknown",
-  /** The signer's password was changed without carrying it over, or they were disabled for a while. */
+  /** The signer's password was changed without keeping it, or they were disabled for a while. */
   "login-ended",
   /** It is malformed or forged, or for another record. */
   "invalid",

@@ -54,6 +54,7 @@ export {
   type UserKey,
   unlockUser,
   unpackAuthorityKeys,
+  unsealedUser,
   withAuthority,
 } from "./keys.ts";
 export { addressFilter } from "./limits/address.ts";
@@ -78,6 +79,7 @@ export {
 } from "./statements/building/users.ts";
 export { datedBy } from "./statements/dating.ts";
 export { trustIntroduction } from "./statements/introduction.ts";
+export { SIGNATURES_PER_LIST } from "./statements/kept-signatures-fields.ts";
 export { openAuthority, passwordKeyring, userByName, userByTypedName } from "./statements/keyring.ts";
 export { editOf, hasSeen } from "./statements/lineage.ts";
 export { exchangeWithMajority } from "./statements/majority-exchange.ts";
@@ -87,7 +89,6 @@ export { networkKeyOf } from "./statements/network-key.ts";
 export { redater } from "./statements/redater.ts";
 export { coSign, keyOf, signStatement } from "./statements/signed-statement.ts";
 export * from "./statements/statements.ts";
-export { MAX_CARRIED_SIGNATURES } from "./statements/statements.ts";
 export { wasLoginStolen, wasNodeStolen, wasUserStolen } from "./statements/thefts.ts";
 export { Trust } from "./statements/trust.ts";
 export { createTrustNews, encodeNews, NEWS_METHOD, type TrustNews } from "./statements/trust-news.ts";

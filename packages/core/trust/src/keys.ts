@@ -20,8 +20,6 @@ export interface UserKey extends SigningKey {
 export interface ActingUser {
   readonly principal: { readonly userId: UserId | null; readonly userName: string };
   readonly correlationId: string;
-  /** Runs with the caller's key, once a withdrawal of access has passed its checks. If it rejects, the access stays. */
-  readonly beforeRemoval?: (caller: UserKey) => Promise<void>;
 }
 
 /** The authority's keys, whether an admin or the emergency kit unsealed them. */

@@ -113,10 +113,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
     ],
     beforeStop: (stop) => snapshots.beforeStop(stop),
     backupParts: [devicesBackupPart(ofBackups), urls.backupPart, outputsBackupPart(ofBackups)],
-    ownedBy: async (user) => [
-      ...(await import("./owned-formulas.ts")).formulasOwnedBy({ ...context, catalog }, user),
-      ...(await urls.ownedBy(user)),
-    ],
+    actsFor: (user) => catalog.entries().some(({ record }) => record.author === user),
     oldCardPart: {
       name: "devices",
       collections: [devicesCollection, valuesCollection],

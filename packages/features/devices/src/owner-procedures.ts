@@ -44,11 +44,7 @@ export const createAtOwner = procedure({
 export const updateAtOwner = procedure({
   name: "device-owner.update",
   summary: "Change a device of this node",
-  input: updateDevice.input.omit({ allowPending: true, secrets: true }).extend({
-    node,
-    /** Makes the caller the author of its formula. */
-    takesOver: z.literal(true).optional(),
-  }),
+  input: updateDevice.input.omit({ allowPending: true, secrets: true }).extend({ node }),
   output: ownedSchema,
   right: updateDevice.right,
   at,
@@ -127,12 +123,11 @@ export const reportAtOwner = procedure({
 
 export const adoptKeyAtOwner = procedure({
   name: "device-owner.adopt-url",
-  summary: "Make the caller the owner of a sensor's report URL",
+  summary: "Give a sensor its saved report URL",
   input: z.strictObject({
     name: savedKeySchema.shape.name,
     node,
-    /** For a sensor that has lost its key. */
-    saved: savedKeySchema.pick({ sha256: true, createdAt: true }).optional(),
+    saved: savedKeySchema.pick({ sha256: true, createdAt: true }),
   }),
   output: z.null(),
   right: createReportUrl.right,

@@ -96,12 +96,11 @@ export function ownerProcedures(
         return created;
       },
     ),
-    implement(updateAtOwner, async ({ takesOver, ...update }, { beginChange, requester }) =>
+    implement(updateAtOwner, async (update, { beginChange, requester }) =>
       (await local.load()).editor.update(update, {
         by: requester.userName,
         beginChange,
         requester,
-        takesOver,
       }),
     ),
     implement(checkAtOwner, async ({ movedFrom, record }, { requester }) => {

@@ -1,4 +1,3 @@
-import type { OwnedObject } from "@pi-controller/feature";
 import {
   type Difference,
   isBeingReplaced,
@@ -17,7 +16,7 @@ interface Components extends Pick<DevicesContext, "calls"> {
   readonly urls: Pick<ReportUrls, "published" | "revocations">;
 }
 
-/** Keeps report URLs working when their card or their user is gone. */
+/** Keeps report URLs working when their card is gone. */
 export class ReportUrlRecovery {
   readonly #components: Components;
 
@@ -60,28 +59,5 @@ export class ReportUrlRecovery {
         return { name, change, apply: () => calls.call(adoptKeyAtOwner, input, context) };
       });
     return { names: saved.map(({ name }) => name), differences };
-  }
-
-  ownedBy(userId: string): OwnedObject[] {
-    const { calls, urls } = this.#components;
-    return urls
-      .published()
-      .filter(({ key }) => key.userId === userId)
-      .map(
-        ({
-          sensor: {
-            node,
-            record: { name },
-          },
-        }) => ({
-          kind: "report-url",
-          needsUser: "active",
-          description: `Report URL of the sensor ${name}`,
-          rights: ["devices", "device-readings"].map((resource) => ({ verb: "update", resource, name })),
-          takeOver: async (call) => {
-            await calls.call(adoptKeyAtOwner, { name, node }, call);
-          },
-        }),
-      );
   }
 }

@@ -1,5 +1,4 @@
 // Loads the report URLs on first use, or at startup if this node has some or the mesh has a revocation.
-import type { OwnedObject } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { RecordLoader } from "@pi-controller/feature/lazy-service";
 import { type Implementation, implement } from "@pi-controller/procedures";
@@ -30,7 +29,6 @@ export function reportUrlPart(
   readonly loader: RecordLoader<ReportUrls>;
   readonly service: Service;
   readonly backupPart: BackupPart<SavedKey[]>;
-  readonly ownedBy: (userId: string) => Promise<readonly OwnedObject[]>;
 } {
   const { catalog, documents, logger, network, state } = components;
   const { createReportUrl, getReportUrl, revokeReportUrl } = contract;
@@ -56,7 +54,6 @@ export function reportUrlPart(
     ports !== undefined && catalog.entries().some(({ record }) => record.settings.source === "api");
   return {
     backupPart: backupPartOf(recovery, mayHaveKeys),
-    ownedBy: async (userId) => (mayHaveKeys() ? (await recovery()).ownedBy(userId) : []),
     accept: async (key, readValues) => (await load()).accept(key, readValues),
     inherit: async (...sensor) => ports && (await load()).inherit(...sensor),
     revokeAll: async () => ports && (await load()).revokeAll(),

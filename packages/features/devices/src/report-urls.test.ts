@@ -231,15 +231,4 @@ describe("the report URL of a user who is removed", () => {
     await expect(report()).rejects.toThrow("its creator is disabled or deleted");
     expect(await home.feature().backupParts?.[1]?.save()).toBeUndefined();
   });
-
-  it.each(["a", "b"])("goes on once it is taken over, with its sensor on %s", async (node) => {
-    const { home, kim, report } = await startWithKim();
-    await home.update("pond", { node: home.id(node) });
-    const owned = (await home.feature().ownedBy?.(kim, home.mesh.caller())) ?? [];
-    expect(owned).toMatchObject([{ description: "Report URL of the sensor pond" }]);
-    for (const each of owned) await home.mesh.run(each.takeOver(home.mesh.caller()));
-    home.inactiveUsers.add(kim);
-    await report();
-    expect(await home.mesh.call(getReportUrl, { name: "pond" })).toMatchObject({ createdBy: "ada" });
-  });
 });

@@ -113,13 +113,13 @@ export class ReportUrls implements Service {
   }
 
   /**
-   * Makes the caller the owner of a sensor's key, or gives a sensor without one its saved key.
+   * Gives a sensor without a key its saved one, and makes the caller the key's owner.
    *
-   * @throws MeshError NOT_FOUND if it has no key, and the saved one is missing or revoked
+   * @throws MeshError NOT_FOUND if that key is revoked
    */
   async adopt(
     name: string,
-    saved: Pick<SavedKey, "createdAt" | "sha256"> | undefined,
+    saved: Pick<SavedKey, "createdAt" | "sha256">,
     { beginChange, requester }: CallContext,
   ): Promise<void> {
     demand(requester, { verb: "update", resource: "device-readings", name });
@@ -128,9 +128,8 @@ export class ReportUrls implements Service {
     beginChange?.();
     await this.#edit((keys) => {
       const current = this.#unrevoked(keys).find(({ device }) => device === id) ?? saved;
-      const key = current && { ...current, ...owner };
-      if (key === undefined || this.revocations.covering(key))
-        throw new MeshError("NOT_FOUND", `${name} has no report URL`);
+      const key = { ...current, ...owner };
+      if (this.revocations.covering(key)) throw new MeshError("NOT_FOUND", `${name} has no report URL`);
       return [...keys.filter(({ device }) => device !== id), key];
     });
   }

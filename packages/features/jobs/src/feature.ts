@@ -135,7 +135,6 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       evictionPolicyRemoval(ports.clusters, context.clock),
       clusterTheftWatch(inClusters),
     ],
-    ownedBy: clusterSchedules(inClusters),
     async followTimeZone(timeZone, call) {
       if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },
@@ -162,15 +161,6 @@ function containerSweep(
     if (context.hasRoot() && loader.hasJobs)
       runner.list().catch((error: unknown) => context.logger.warn({ error }, "Could not list the runs"));
   });
-}
-
-function clusterSchedules(
-  components: ClusterSearchComponents & Pick<FeatureContext, "trust">,
-): NonNullable<Feature["ownedBy"]> {
-  return async (userId, call) => {
-    const { schedulesOwnedBy } = await import("./cluster/owned-schedules.ts");
-    return schedulesOwnedBy(components, components.trust.view.users.get(userId)?.name, call);
-  };
 }
 
 function backupPart(

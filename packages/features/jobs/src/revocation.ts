@@ -1,5 +1,4 @@
 // No job outlives the theft of its user, or of the node on which it was signed: that node can sign for all who have logged in on it.
-import type { Author } from "@pi-controller/feature";
 import { SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { REVOKED, ROLE_LAPSED, signerRemoved, signerStolen } from "./contract/views.ts";
@@ -52,15 +51,10 @@ export function suspensionOf(context: Context, job: AcceptedJob): string | undef
   const theft = theftOf(context, job);
   if (theft !== undefined || !isStanding(job)) return theft;
   const { credential, signer } = context.evidence.recallIntent(job.signed.signature);
-  const authors = authorsNeededBy(job);
-  if (signer === undefined && authors.includes("user")) return signerRemoved(job.submittedBy);
-  return authors.includes("api-token") && credential === "revoked" ? ROLE_LAPSED : undefined;
-}
-
-/** Those whose removal suspends a schedule or service. A user's removal as stolen always does. */
-export function authorsNeededBy({ spec }: AcceptedJob): Author[] {
-  if (spec.role !== undefined) return ["node", "user", "api-token"];
-  return usesHardware(spec) ? ["node", "user"] : ["node"];
+  const hasRole = job.spec.role !== undefined;
+  // An ordinary withdrawal keeps both the signer and the credential.
+  if (signer === undefined && (hasRole || usesHardware(job.spec))) return signerRemoved(job.submittedBy);
+  return hasRole && credential === "revoked" ? ROLE_LAPSED : undefined;
 }
 
 /** Unless it is suspended too, such a job still runs: nobody has asked to stop it, and it may need its role only to report. */

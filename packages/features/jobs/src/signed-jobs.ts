@@ -10,7 +10,7 @@ import type { JobStore } from "./history/job-store.ts";
 import { haveSameOutcome, type LostJobs } from "./lost-jobs.ts";
 import { type AcceptedJob, digestOf, signedDigestOf, supersedes } from "./model/definition.ts";
 import type { SchedulerContext } from "./ports.ts";
-import { authorsNeededBy, hasLostRole, suspensionOf, theftOf } from "./revocation.ts";
+import { hasLostRole, suspensionOf, theftOf } from "./revocation.ts";
 import type { StandingJobs } from "./standing-jobs.ts";
 
 export interface SignedJobsComponents extends Pick<SchedulerContext, "calls" | "evidence"> {
@@ -39,7 +39,7 @@ export class SignedJobs {
       if (stored !== undefined) records.push(await this.#ofStored(stored));
       if (pending !== undefined) records.push(await this.#ofPending(pending, stored));
     }
-    // A change of password has to carry these over too, or a node that has never seen one could not list it.
+    // A withdrawal of access has to keep these too, or a node that has never seen one could not list it.
     for (const job of this.#components.lostJobs.open()) {
       const key = `${job.id}/lost/${job.revision}`;
       records.push({
@@ -100,10 +100,6 @@ export class SignedJobs {
       isInEffect:
         job.state !== "active" ||
         (suspensionOf(this.#components, job) === undefined && !hasLostRole(this.#components, job)),
-      stopsWith: job.state === "deleted" ? [] : authorsNeededBy(job),
-      stopsWithTheft: job.state !== "deleted",
-      isBoundToNode: job.state !== "deleted",
-      role: job.state === "deleted" ? undefined : job.spec.role,
       wasVerified: true,
       renew: (call) => this.#renewStored(job, call),
       remove: job.state === "deleted" ? undefined : (call) => calls.call(deleteJob, { id: job.id }, call),

@@ -13,7 +13,7 @@ export type PinEvents = (
   options: PinEventOptions,
 ) => Promise<Pick<PinEventSubscription, "close" | "start" | "take">>;
 
-export interface PinsFeature extends MemberPins, Pick<Feature, "healthChecks" | "ownedBy"> {
+export interface PinsFeature extends MemberPins, Pick<Feature, "healthChecks"> {
   readonly local: LocalPins & Pick<MemberPins, "waitReason">;
   readonly remote: RemotePins;
   readonly pinEvents: PinEvents;
@@ -64,11 +64,6 @@ export function pinsFeature(
       const detail = pins.waitReason();
       return detail === undefined ? [] : [{ name: "outputs", ok: false, detail }];
     },
-    ownedBy: async (userId) =>
-      (await import("./owned-reservations.ts")).reservationsOwnedBy(
-        { ...context, nodes: membership },
-        userId,
-      ),
     local: { ...localPins(context, pins.own, stopEvents), waitReason: pins.waitReason },
     remote: remotePins(context),
     async pinEvents(options) {

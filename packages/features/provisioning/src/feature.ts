@@ -10,7 +10,7 @@ import {
 } from "./contract/index.ts";
 import { installationPage } from "./installation-page.ts";
 import type { machineFinder } from "./machine-finder.ts";
-import { actingUser, enrolmentMesh, rosterMachines, type TakeOver } from "./mesh-adapters.ts";
+import { actingUser, enrolmentMesh, rosterMachines } from "./mesh-adapters.ts";
 import type { ClustersPort, ProvisioningPorts } from "./ports.ts";
 import type { ProvisioningParts } from "./provisioning.ts";
 import { provisioningActions } from "./root/index.ts";
@@ -28,7 +28,6 @@ const fetchHostKey: ProvisioningParts["fetchHostKey"] = async (server, timeoutMs
 export interface ProvisioningDependencies {
   readonly clusters: ClustersPort;
   readonly enrolment: Enrolment;
-  readonly takeOver: TakeOver;
   /** The URLs at which other machines reach this node's API. */
   readonly apiUrls: () => readonly string[];
   /** The certificate that this node's API serves. */
@@ -38,12 +37,12 @@ export interface ProvisioningDependencies {
 /** Installs the peer on new machines, and upgrades nodes of another protocol: over SSH, or through a script that they fetch from `installation`. */
 export function provisioningFeature(
   context: FeatureContext,
-  { apiUrls, certificate, clusters, enrolment, takeOver }: ProvisioningDependencies,
+  { apiUrls, certificate, clusters, enrolment }: ProvisioningDependencies,
 ): Feature & { readonly installation: SelfInstallation } {
   const ports: ProvisioningPorts = {
     clusters,
     machines: rosterMachines(context.nodes.self, context.roster, enrolment),
-    mesh: enrolmentMesh(enrolment, context.trust, takeOver),
+    mesh: enrolmentMesh(enrolment, context.trust),
     page: () => installationPage(apiUrls(), certificate()),
   };
   const upgradeCommand = new UpgradeCommand({ ...context, ...ports });

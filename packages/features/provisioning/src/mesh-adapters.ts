@@ -1,8 +1,7 @@
 // Implements provisioning's ports on the roster and on enrolment.
-import type { CallContext } from "@pi-controller/procedures";
 import { hostOf, type NodeUseCases } from "@pi-controller/roster";
 import type { NodeId } from "@pi-controller/schema";
-import type { ActingUser, Enrolment, Trust, UserKey } from "@pi-controller/trust";
+import type { ActingUser, Enrolment, Trust } from "@pi-controller/trust";
 import type { MachinesPort, MeshCallContext, MeshPort } from "./ports.ts";
 
 export function rosterMachines(
@@ -39,18 +38,7 @@ export function rosterMachines(
   };
 }
 
-/** Makes the caller the author of what was set up through a node. */
-export type TakeOver = (
-  node: { kind: "node"; id: NodeId },
-  call: CallContext,
-  caller: UserKey,
-) => Promise<void>;
-
-export function enrolmentMesh(
-  enrolment: Enrolment,
-  trust: Pick<Trust, "view">,
-  takeOver: TakeOver,
-): MeshPort {
+export function enrolmentMesh(enrolment: Enrolment, trust: Pick<Trust, "view">): MeshPort {
   return {
     async createJoinToken(label, password, context) {
       const request = { label: label.slice(0, 100), expiresInHours: 1, uses: 1, password };
@@ -66,12 +54,7 @@ export function enrolmentMesh(
       enrolment.revoke(
         node,
         { password, reason: "Pi-Controller was removed from it", retired: true },
-        {
-          ...actingUser(context),
-          // The request that started the operation has been answered by now.
-          beforeRemoval: (caller) =>
-            takeOver({ kind: "node", id: node }, { ...context, beginChange: undefined }, caller),
-        },
+        actingUser(context),
       ),
   };
 }

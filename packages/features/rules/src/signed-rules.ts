@@ -54,7 +54,6 @@ export class SignedRules {
         key: `${holders.join("+")}/${spec.name}`,
         description: `Rule ${spec.name} on ${holders.map(names.node).join(" and ")}: ${describeRule(spec, names)}`,
         isInEffect: !SUSPENDING.includes(record.problem),
-        stopsWith: ["user"],
         remove: (call) => this.#remove(entry, call),
       });
     }
@@ -73,7 +72,6 @@ export class SignedRules {
           key: `${digestOf(node, entry.text)}/${job}`,
           description: `Permission for the rule ${spec.name} on ${this.#components.nodes.nameOf(node)} to run the job ${job}`,
           isInEffect: record.problem === undefined,
-          stopsWith: ["user", "api-token", "node"],
           // A grant goes only with its rule, which is listed too.
           remove: undefined,
         });

@@ -1,39 +1,34 @@
-import type { Feature, FeatureContext, OwnedObject, SignedRecordSource } from "@pi-controller/feature";
-import type { ProblemSource } from "@pi-controller/feature/problems";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import type { Feature, FeatureContext, SignedRecordSource } from "@pi-controller/feature";
+import { implement } from "@pi-controller/procedures";
 import { listSignatures, planRemoval, removeSignedRecord, renewSignatures } from "./contract/index.ts";
-import type { Removals } from "./removals.ts";
 
 export interface SignaturesPorts {
   /** The signed records of all features. Called only after the member is assembled. */
   readonly sources: () => readonly SignedRecordSource[];
-  /** `Feature.ownedBy` of all features. */
-  readonly ownedBy: (userId: string, call: CallContext) => Promise<readonly OwnedObject[]>;
 }
 
-export type SignaturesFeature = Feature & Pick<Removals, "takeOver">;
+export interface SignaturesFeature extends Feature {
+  /** Says which kinds had records that were up for review under this trust view. Until that changes, only they are asked for problems. */
+  noteExamined(this: void, view: object, kinds: readonly string[]): void;
+}
 
-/** Lists, renews and removes the records that users have signed, whichever feature they belong to. */
+/** Lists the records that users have signed, whichever feature they belong to, and keeps or deletes those that are up for review. */
 export function signaturesFeature(
-  context: Pick<FeatureContext, "clock" | "logger" | "nodes" | "now" | "signatures" | "trust">,
-  { ownedBy, sources }: SignaturesPorts,
+  context: Pick<FeatureContext, "nodes" | "signatures" | "trust">,
+  { sources }: SignaturesPorts,
 ): SignaturesFeature {
-  let loaded: Removals | undefined;
-  async function removals(): Promise<Removals> {
-    const module = await import("./removals.ts");
-    loaded ??= new module.Removals({ ...context, ownedBy, sources });
-    return loaded;
-  }
   const list = async () => new (await import("./signature-list.ts")).SignatureList({ ...context, sources });
-  let checkLapses: ProblemSource["onRequest"];
+  let examined: { readonly view: object; readonly kinds: readonly string[] } | undefined;
   return {
-    takeOver: async (...request) => (await removals()).takeOver(...request),
+    noteExamined(view, kinds) {
+      examined = { view, kinds };
+    },
     procedures: [
       implement(listSignatures, async (filter, call) => ({
         items: await (await list()).views(filter, call),
         kinds: sources().map(({ kind }) => kind),
       })),
-      implement(planRemoval, async (removal, call) => (await removals()).plan(removal, call)),
+      implement(planRemoval, async (removal, call) => (await list()).plan(removal, call)),
       implement(renewSignatures, async ({ ids }, call) => (await list()).renew(ids, call)),
       implement(removeSignedRecord, async ({ id }, call) => {
         await (await list()).remove(id, call);
@@ -42,8 +37,14 @@ export function signaturesFeature(
     ],
     problems: {
       async onRequest() {
-        checkLapses ??= (await import("./lapse-check.ts")).lapseCheck({ ...context, sources });
-        return checkLapses();
+        const { view } = context.trust;
+        const suspects = sources().filter(
+          ({ kind }) => examined?.view !== view || examined.kinds.includes(kind),
+        );
+        if (suspects.length === 0) return [];
+        const { kinds, problems } = await (await import("./review-problems.ts")).reviewProblems(suspects);
+        examined = { view, kinds };
+        return problems;
       },
     },
   };

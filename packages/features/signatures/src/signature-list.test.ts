@@ -3,7 +3,7 @@ import { TestSignatures } from "@pi-controller/feature/testing";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import { signatureViewSchema } from "./contract/index.ts";
-import { type LapseCheckComponents, lapseCheck } from "./lapse-check.ts";
+import { signaturesFeature } from "./feature.ts";
 import { SignatureList, type SignatureListComponents } from "./signature-list.ts";
 
 const ALL = { lapsed: false };
@@ -35,7 +35,7 @@ function createList(records: SignedRecord[]) {
   const list = new SignatureList({
     nodes: { nameOf: () => "kitchen" },
     signatures: { wasAccepted: async (digest: string) => digest !== "forged" },
-    trust: { view: { users: names, deletedUserNames: new Map([["u-sam", "sam"]]) } },
+    trust: { view: { users: names, apiTokens: new Map(), deletedUserNames: new Map([["u-sam", "sam"]]) } },
     sources: () => [{ kind: "note", list: async () => records }],
   } as unknown as SignatureListComponents);
   const ada = users.signer("ada");
@@ -108,6 +108,12 @@ describe("the list of signed records", () => {
     await expect(list.remove(id, ada)).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
+  it("plans a user's removal with their records alone", async () => {
+    const { ada, list } = createList([note("a"), note("b", { signature: signatureOf("u-bob") })]);
+    const { items } = await list.plan({ kind: "user", id: "u-bob" }, ada);
+    expect(items).toMatchObject([{ description: "Note b", stops: false }]);
+  });
+
   it("renews the other records if one fails", async () => {
     const refuse = () => Promise.reject(new MeshError("PERMISSION_DENIED", "Not allowed"));
     const { ada, ids, list } = createList([note("a", { renew: refuse }), note("b")]);
@@ -141,19 +147,21 @@ describe("the list of signed records", () => {
   });
 });
 
-describe("the check for lapsed signatures", () => {
+describe("the problems of records that are up for review", () => {
   function createCheck(records: SignedRecord[]) {
-    const state = { nowMs: 0, view: {} as LapseCheckComponents["trust"]["view"] };
+    const trust = { view: {} };
     const unreadable = { kind: "secret", list: () => Promise.reject(new MeshError("UNAVAILABLE", "EIO")) };
-    const sources = () => [unreadable, { kind: "note", list: async () => records }];
-    return { state, check: lapseCheck({ clock: { monotonic: () => state.nowMs }, trust: state, sources }) };
+    const list = vi.fn(async () => records);
+    const context = { trust } as Parameters<typeof signaturesFeature>[0];
+    const feature = signaturesFeature(context, { sources: () => [unreadable, { kind: "note", list }] });
+    return { feature, list, trust, check: async () => feature.problems?.onRequest?.() };
   }
   const lapsed = { problem: "node-removed" } as const;
 
   it("puts the lapsed records under one entry, and leaves out history", async () => {
     const { check } = createCheck([note("a", lapsed), note("b"), note("c", { ...lapsed, isObsolete: true })]);
     expect(await check()).toMatchObject([
-      { key: "lapsed signatures", text: expect.stringContaining("1 record lapsed") },
+      { key: "lapsed signatures", text: expect.stringContaining("1 record could be") },
       { key: "signature note a", causes: ["lapsed signatures"], right: { resource: "notes", name: "a" } },
     ]);
   });
@@ -164,7 +172,7 @@ describe("the check for lapsed signatures", () => {
       { verb: "create", resource: "jobs" },
     ] as const;
     const { check } = createCheck([note("a", { ...lapsed, rights, description: "Runs unlock-door" })]);
-    const [, lapse] = await check();
+    const [, lapse] = (await check()) ?? [];
     expect(lapse?.right).toEqual({ verb: "update", resource: "mesh" });
     expect(JSON.stringify(lapse)).not.toContain("unlock-door");
   });
@@ -177,16 +185,22 @@ describe("the check for lapsed signatures", () => {
     expect(await check()).toEqual([]);
   });
 
-  it.each([
-    ["users or members change", { view: {} }],
-    ["a minute has passed", { nowMs: 60_000 }],
-  ])("reuses an all-clear until %s", async (_, change) => {
+  it("examines valid records again only after users or members have changed", async () => {
+    const { check, list, trust } = createCheck([note("a")]);
+    await check();
+    await check();
+    expect(list).toHaveBeenCalledTimes(1);
+    trust.view = {};
+    await check();
+    expect(list).toHaveBeenCalledTimes(2);
+  });
+
+  it("reports a record that the peer has come across in the background", async () => {
     const records: SignedRecord[] = [];
-    const { check, state } = createCheck(records);
+    const { check, feature, trust } = createCheck(records);
     await check();
     records.push(note("a", lapsed));
-    expect(await check()).toEqual([]);
-    Object.assign(state, change);
+    feature.noteExamined(trust.view, ["note"]);
     expect(await check()).toHaveLength(2);
   });
 });

@@ -1,11 +1,11 @@
 import { hash } from "node:crypto";
-import { readClaims } from "@pi-controller/access";
+import { type IntentClaims, readClaims } from "@pi-controller/access";
 import type { FeatureContext, SignedRecord, SignedRecordSource } from "@pi-controller/feature";
 import { refusalOf } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
-import type { Renewal, SignatureView } from "./contract/index.ts";
-import { lapseReasons } from "./contract/texts.ts";
+import type { Removal, RemovalPlan, Renewal, SignatureView } from "./contract/index.ts";
+import { reviewReasons } from "./contract/texts.ts";
 
 const NOT_FOUND = "No signed record has this id. It may have changed since it was listed";
 const LAST_TIMESTAMP_MS = Date.UTC(9999, 11, 31);
@@ -39,6 +39,26 @@ export class SignatureList {
     );
     const views = await Promise.all(wanted.map(([id, listed]) => this.#viewOf(id, listed)));
     return views.filter(({ signedBy }) => user === undefined || signedBy === user);
+  }
+
+  /** @throws MeshError NOT_FOUND, because an empty plan would read as an all-clear */
+  async plan(removal: Removal, call: CallContext): Promise<RemovalPlan> {
+    const isAffected = affectedBy(removal, this.#components.trust.view);
+    const affected = [...(await this.#visibleTo(call))].filter(([, { record }]) => {
+      const claims = readClaims(record.signature);
+      return record.isObsolete !== true && claims !== undefined && isAffected(claims);
+    });
+    const stops = removal.stolen === true;
+    return {
+      id: hash("sha256", affected.map(([id]) => id).join()).slice(0, 24),
+      items: affected.map(([, { kind, record }]) => ({
+        kind,
+        description: record.description,
+        stops,
+        obstacle: null,
+      })),
+      unlisted: [],
+    };
   }
 
   /** A record that cannot be renewed does not stop the others. */
@@ -98,7 +118,7 @@ export class SignatureList {
         ? new Date(Math.min(Math.max(claims.iat * 1_000, 0), LAST_TIMESTAMP_MS)).toISOString()
         : null,
       signedOn: claims ? nodes.nameOf(claims.node) : null,
-      problem: problem === undefined ? null : { code: problem, reason: lapseReasons[problem] },
+      problem: problem === undefined ? null : { code: problem, reason: reviewReasons[problem] },
       inEffect: isInEffect,
       verified: record.wasVerified ?? (problem === undefined || (await signatures.wasAccepted(digest))),
       removable: remove !== undefined,
@@ -112,6 +132,28 @@ export function signedRecordId(
   { digest, key, signature }: SignedRecord,
 ): string {
   return hash("sha256", JSON.stringify([kind, key, digest, signature])).slice(0, 24);
+}
+
+function affectedBy(
+  { id, kind }: Removal,
+  view: FeatureContext["trust"]["view"],
+): (claims: IntentClaims) => boolean {
+  const { apiTokens, clientCertificates, members, oidcProviders, revocations, users } = view;
+  // A role may be new.
+  if (kind === "role") return ({ sub }) => users.get(sub)?.roles.includes(id) === true;
+  const [noun, ...known] = (
+    {
+      user: ["user", users],
+      "user-change": ["user", users],
+      "api-token": ["API token", apiTokens],
+      "client-certificate": ["client certificate", clientCertificates],
+      "oidc-provider": ["OpenID provider", oidcProviders],
+      node: ["node", members, revocations],
+    } as const
+  )[kind];
+  if (!known.some((each) => each.has(id))) throw new MeshError("NOT_FOUND", `No ${noun} has this id`);
+  return ({ cred, node, provider, sub }) =>
+    [sub, cred, provider, node, apiTokens.get(cred)?.node].includes(id);
 }
 
 function find(visible: ReadonlyMap<string, Listed>, id: string): SignedRecord {

@@ -45,7 +45,7 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
       ),
     ],
     signedRecords: [
-      { kind: "node-template", list: async () => (await loader.ifUsed())?.signedRecords() ?? [] },
+      { kind: "node-template", list: async () => (await loader.ifUsed())?.records.list() ?? [] },
     ],
     conflicts: async () => (await loader.ifUsed())?.records.conflicts() ?? [],
     problems: { onRequest: async () => loader.loaded?.problems() ?? [] },

@@ -135,14 +135,6 @@ export class Templates implements Service {
     return template;
   }
 
-  /** Its rules run with their author's rights, so they stop with that user. */
-  async signedRecords(): Promise<SignedRecord[]> {
-    const withRules = this.specs().filter(({ rules }) => rules.length > 0);
-    return (await this.records.list()).map((record) =>
-      withRules.some(({ name }) => name === record.key) ? { ...record, stopsWith: ["user"] } : record,
-    );
-  }
-
   problems(): Problem[] {
     return this.list().flatMap(problemsOf);
   }

@@ -1,18 +1,11 @@
-import {
-  listRoles,
-  listUsers,
-  putRole,
-  removeRole,
-  removeUser,
-  type Takeover,
-} from "@pi-controller/access/contract";
+import { listRoles, listUsers, putRole, removeRole, removeUser } from "@pi-controller/access/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";
 import { Section } from "../../components/panel.tsx";
 import { useClient, useMayWithAuthority } from "../../context.ts";
 import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
-import { RemovalDialog, useTakeover, WITH_TAKEOVER } from "../../security/signatures/removal-plan.tsx";
+import { RemovalDialog, type Theft } from "../../security/signatures/theft-choice.tsx";
 import { ReinviteDialog, UserState } from "../../security/users/invitation.tsx";
 import { useChanges, useLoaded } from "../../session/session-context.ts";
 import type { ListedDevice } from "../live/device-store.ts";
@@ -113,39 +106,29 @@ function ChangeDialog({ member, ...dialog }: DialogProperties) {
   const [rights, setRights] = useState<MemberRights>(member);
   const { name, description } = member.role;
   const rules = memberRules(rights);
-  const { fields, submit } = useTakeover({ kind: "role", id: name, rules: JSON.stringify(rules) });
   return (
     <PasswordDialog
       title={`Change the devices of ${nameOf(member.user)}`}
       action="Save"
       busyText="Saving…"
       disabled={isIncomplete(rights.access)}
-      onSubmit={(password) =>
-        submit((takeover) =>
-          client.call(putRole, { ...takeover, name, description, rules, password }, WITH_TAKEOVER),
-        )
-      }
+      onSubmit={(password) => client.call(putRole, { name, description, rules, password }, CONFIRMED)}
       {...dialog}
     >
       <MemberFields value={rights} onChange={setRights} />
-      {fields}
     </PasswordDialog>
   );
 }
 
 function RemoveDialog({ member: { role, user }, ...dialog }: DialogProperties) {
   const client = useClient();
-  const remove = async ({
-    password,
-    ...takeover
-  }: Takeover & { readonly password: string }): Promise<void> => {
-    await client.call(removeUser, { ...takeover, id: user.id, password }, WITH_TAKEOVER);
+  const remove = async ({ password, ...theft }: Theft & { readonly password: string }): Promise<void> => {
+    await client.call(removeUser, { ...theft, id: user.id, password }, CONFIRMED);
     // The member is gone even if this fails. A role that is left over gives nobody access.
     await Promise.allSettled([client.call(removeRole, { name: role.name, password }, CONFIRMED)]);
   };
   return (
     <RemovalDialog
-      removal={{ kind: "user", id: user.id }}
       title={`Remove ${nameOf(user)}?`}
       action="Remove member"
       busyText="Removing…"

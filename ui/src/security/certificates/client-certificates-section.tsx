@@ -26,7 +26,7 @@ import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/for
 import { NameField } from "../../forms/name-field.tsx";
 import { ownUrl } from "../../route/location.ts";
 import { useLoaded } from "../../session/session-context.ts";
-import { RemovalDialog, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
+import { RemovalDialog } from "../signatures/theft-choice.tsx";
 
 /** The user's client certificates, or those of all users. */
 export function ClientCertificatesSection() {
@@ -81,17 +81,12 @@ export function ClientCertificatesSection() {
       {issuing && <IssueClientCertificateDialog onDone={loaded.reload} onClose={() => setIssuing(false)} />}
       {revoking !== null && (
         <RemovalDialog
-          removal={{ kind: "client-certificate", id: revoking.fingerprint }}
           title={`Revoke client certificate ${revoking.name}?`}
           action="Revoke certificate"
           busyText="Revoking…"
           onClose={() => setRevoking(null)}
           onSubmit={(request) =>
-            client.call(
-              revokeClientCertificate,
-              { ...request, fingerprint: revoking.fingerprint },
-              WITH_TAKEOVER,
-            )
+            client.call(revokeClientCertificate, { ...request, fingerprint: revoking.fingerprint }, CONFIRMED)
           }
           onDone={loaded.reload}
         >

@@ -68,9 +68,7 @@ export function ChangePasswordDialog({ onClose }: { readonly onClose: () => void
         Log out everywhere else, and revoke my tokens
       </Checkbox>
       {revokeTokens && <RevocationEffects />}
-      {revokeTokens && (
-        <p class="muted">What they have set up lapses until you have reviewed and renewed it.</p>
-      )}
+      {revokeTokens && <p class="muted">What they have set up may stop until you have reviewed it.</p>}
     </FormDialog>
   );
 }

@@ -4,17 +4,16 @@ import {
   logOutEverywhere,
   logOutUser,
   logoutTexts,
-  removalOfTokens,
 } from "@pi-controller/access/contract";
 import type { UserView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { DoneDialog } from "../../components/dialog.tsx";
 import { useClient, usePrincipal } from "../../context.ts";
 import { Checkbox } from "../../forms/fields.tsx";
-import { type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { securityPath } from "../paths.ts";
-import { useTakeover, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
+import { useTheftChoice } from "../signatures/theft-choice.tsx";
 
 interface Subject {
   /** By default, the user who is logged in. */
@@ -25,22 +24,14 @@ export function LogoutDialog({ user, onClose, onDone }: Subject & DialogCallback
   const client = useClient();
   const [revokeTokens, setRevokeTokens] = useState(false);
   const [result, setResult] = useState<LogoutResult | null>(null);
-  const { userId, via } = usePrincipal();
-  // The certificate of this login is not revoked, and a plan that listed its records would be refused.
-  const keepsCertificate = user === undefined && via === "client-certificate";
-  const logins = useLoaded(async (peer, call) => (keepsCertificate ? peer.call(listLogins, {}, call) : null));
-  const kept = logins.value?.items.find(({ current }) => current)?.id;
-  const id = user?.id ?? userId;
-  const { fields, submit } = useTakeover(revokeTokens && id !== null ? removalOfTokens(id, kept) : null);
+  const { field, theft } = useTheftChoice(revokeTokens);
   const logOut = async (password: string) => {
-    await submit(async (takeover) => {
-      const request = { ...takeover, password, revokeTokens };
-      setResult(
-        user === undefined
-          ? await client.call(logOutEverywhere, { ...request, keepCurrent: true }, WITH_TAKEOVER)
-          : await client.call(logOutUser, { ...request, id: user.id }, WITH_TAKEOVER),
-      );
-    });
+    const request = { ...theft, password, revokeTokens };
+    setResult(
+      user === undefined
+        ? await client.call(logOutEverywhere, { ...request, keepCurrent: true }, CONFIRMED)
+        : await client.call(logOutUser, { ...request, id: user.id }, CONFIRMED),
+    );
     onDone();
   };
   if (result !== null) {
@@ -68,7 +59,7 @@ export function LogoutDialog({ user, onClose, onDone }: Subject & DialogCallback
         Also revoke tokens, including logins of pictl
       </Checkbox>
       {revokeTokens && <RevocationEffects user={user} />}
-      {fields}
+      {field}
     </PasswordDialog>
   );
 }

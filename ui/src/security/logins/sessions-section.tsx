@@ -15,10 +15,10 @@ import { OwnOrAllChoice } from "../../components/toolbar.tsx";
 import { UserName } from "../../components/user-name.tsx";
 import { useClient, useIdentity, useMay, useMayWithAuthority, usePrincipal } from "../../context.ts";
 import { browserName } from "../../format/names.ts";
-import { type DialogCallbacks } from "../../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks } from "../../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import { useLoaded, useSession } from "../../session/session-context.ts";
-import { RemovalDialog, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
+import { RemovalDialog } from "../signatures/theft-choice.tsx";
 import { LogoutDialog } from "./logout-dialog.tsx";
 
 const kindNames: Readonly<Record<LoginView["kind"], string>> = {
@@ -123,14 +123,13 @@ function RevokeDialog({ login, ...callbacks }: DialogCallbacks & { readonly logi
   const isToken = kind === "api-token";
   return (
     <RemovalDialog
-      removal={{ kind: isToken ? kind : "client-certificate", id }}
       title={`Revoke ${kindNames[kind]} ${name}?`}
       action="Revoke"
       busyText="Revoking…"
       onSubmit={(request) =>
         isToken
-          ? client.call(revokeApiToken, { ...request, id }, WITH_TAKEOVER)
-          : client.call(revokeClientCertificate, { ...request, fingerprint: id }, WITH_TAKEOVER)
+          ? client.call(revokeApiToken, { ...request, id }, CONFIRMED)
+          : client.call(revokeClientCertificate, { ...request, fingerprint: id }, CONFIRMED)
       }
       {...callbacks}
     >

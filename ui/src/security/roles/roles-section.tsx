@@ -17,7 +17,6 @@ import { Field, useDraft } from "../../forms/fields.tsx";
 import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { NameField } from "../../forms/name-field.tsx";
 import { useLoaded } from "../../session/session-context.ts";
-import { useTakeover, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
 import { RuleEditor } from "./rule-editor.tsx";
 import { addDraft, draftsOf, rulesOf, ruleText } from "./rules.ts";
 
@@ -120,9 +119,6 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
     setDeviceAccess(access);
   };
   const rules = [...rulesOf(drafts), ...rulesFor(deviceAccess)];
-  const { fields, submit } = useTakeover(
-    role === "new" ? null : { kind: "role", id: role.name, rules: JSON.stringify(rules) },
-  );
   const save = async (password: string) => {
     const nameRule = roleNameSchema.refine(
       (text) => role !== "new" || !taken.includes(text),
@@ -134,7 +130,7 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
       { description: draft.description.trim(), rules, password },
       "role",
     );
-    await submit((takeover) => client.call(putRole, { ...change, ...takeover, name }, WITH_TAKEOVER));
+    await client.call(putRole, { ...change, name }, CONFIRMED);
   };
   return (
     <PasswordDialog
@@ -152,7 +148,6 @@ function RoleDialog({ role, taken, ...dialog }: RoleProperties) {
       <Field label="Description (optional)" {...field("description")} />
       <DeviceAccessField value={deviceAccess} onChange={changeDeviceAccess} />
       <RuleEditor legend="Rights" drafts={drafts} onChange={setDrafts} name="rules" />
-      {fields}
     </PasswordDialog>
   );
 }

@@ -34,7 +34,7 @@ export function SignaturesSection() {
     <Section
       title="Signed records"
       manual="concepts/signatures"
-      lead="Jobs, rules and many settings count only with a user's signature. It lapses when that user is disabled or removed, or when the token or node that they used is revoked. You see the records that you have the rights to sign."
+      lead="Jobs, rules and many settings count only with a user's signature. They stay in force when that user leaves. After a theft, renew those that you recognize, and delete the others. You see the records that you have the rights to sign."
       actions={
         <Button
           text={ticked.length > 0 ? `Renew ${ticked.length} selected…` : "Renew all…"}
@@ -46,7 +46,7 @@ export function SignaturesSection() {
     >
       <div class="toolbar">
         <Checkbox value={onlyLapsed} onChange={setOnlyLapsed}>
-          Only lapsed
+          Only up for review
         </Checkbox>
         <InlineSelect
           label="User"

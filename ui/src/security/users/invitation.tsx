@@ -7,10 +7,10 @@ import { Dialog } from "../../components/dialog.tsx";
 import { QrCode } from "../../components/qr-code.tsx";
 import { FromNow } from "../../components/time.tsx";
 import { useClient } from "../../context.ts";
-import { type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
 import { ownUrl } from "../../route/location.ts";
 import "./invitation.css";
-import { useTakeover, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
+import { useTheftChoice } from "../signatures/theft-choice.tsx";
 
 const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/;
 const looks = { active: "alive", disabled: "left", invited: "unknown", "link expired": "suspect" } as const;
@@ -60,13 +60,9 @@ export function ReinviteDialog({
   const client = useClient();
   const [invitation, setInvitation] = useState<NewInvitation | null>(null);
   const { id } = user;
-  const { fields, submit } = useTakeover(
-    user.invitation === undefined ? { kind: "user-change", id, ends: ["api-token"] } : null,
-  );
+  const { field, theft } = useTheftChoice(user.invitation === undefined);
   const create = async (password: string): Promise<void> => {
-    await submit(async (takeover) =>
-      setInvitation(await client.call(reinviteUser, { ...takeover, id, password }, WITH_TAKEOVER)),
-    );
+    setInvitation(await client.call(reinviteUser, { ...theft, id, password }, CONFIRMED));
     onDone();
   };
   if (invitation !== null) return <InvitationDialog invitation={invitation} onClose={onClose} />;
@@ -84,7 +80,7 @@ export function ReinviteDialog({
           ? "They choose a new password with it. Their present password, second factor, sessions and API tokens stop working at once."
           : "The earlier link stops working."}
       </p>
-      {fields}
+      {field}
     </PasswordDialog>
   );
 }

@@ -1,4 +1,4 @@
-import { createUser, getUser, listRoles, removalOfChange, updateUser } from "@pi-controller/access/contract";
+import { createUser, getUser, listRoles, updateUser } from "@pi-controller/access/contract";
 import {
   displayNameSchema,
   parseInput,
@@ -18,7 +18,7 @@ import { NewPassword, newPasswordProblem } from "../../forms/new-password.tsx";
 import { useRevisedSave, WithLatest } from "../../forms/revision.tsx";
 import { useProblems } from "../../forms/submission.tsx";
 import { useLoaded } from "../../session/session-context.ts";
-import { useTakeover, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
+import { useTheftChoice } from "../signatures/theft-choice.tsx";
 
 /** Creates a user with an initial password. */
 export function CreateUserDialog(dialog: DialogCallbacks) {
@@ -100,13 +100,16 @@ function ChangeUserForm({
   const [resetting, setResetting] = useState(false);
   const [entry, setEntry] = useState({ password: "", repeated: "" });
   const changes = changesOf(user, { ...draft, newPassword: resetting ? entry.password : "" });
-  const takeover = useTakeover(removalOfChange(user, { ...changes, isReset: resetting }));
+  const withdraws =
+    resetting ||
+    changes.disabled === true ||
+    user.roles.some((role) => !draft.roles.includes(role)) ||
+    (user.oidcSubject !== null && changes.oidcSubject !== undefined);
+  const { field: theftField, theft } = useTheftChoice(withdraws);
   const save = async (password: string) => {
     const change = parseInput(userChangeSchema, { ...changes, password }, "change");
-    await takeover.submit((choice) =>
-      revised((options) =>
-        client.call(updateUser, { ...change, ...choice, id: user.id }, { ...WITH_TAKEOVER, ...options }),
-      ),
+    await revised((options) =>
+      client.call(updateUser, { ...change, ...theft, id: user.id }, { ...CONFIRMED, ...options }),
     );
   };
   return (
@@ -147,7 +150,7 @@ function ChangeUserForm({
       {resetting && (
         <NewPassword label="New password" entry={entry} onChange={setEntry} context={[user.name]} />
       )}
-      {takeover.fields}
+      {theftField}
     </PasswordDialog>
   );
 }

@@ -1,4 +1,4 @@
-import { listUsers, removeUser, type Takeover } from "@pi-controller/access/contract";
+import { listUsers, removeUser } from "@pi-controller/access/contract";
 import type { UserView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
@@ -8,10 +8,11 @@ import { Ago } from "../../components/time.tsx";
 import { forgetUserNames } from "../../components/user-name.tsx";
 import { useClient, useIdentity, useMayWithAuthority } from "../../context.ts";
 import { AddFamilyMemberButton } from "../../devices/access/add-family-member-button.tsx";
+import { CONFIRMED } from "../../forms/form.tsx";
 import { useLoaded } from "../../session/session-context.ts";
 import { LogoutDialog } from "../logins/logout-dialog.tsx";
 import { RequirementSection, ResetSecondFactorDialog } from "../second-factor/admin.tsx";
-import { RemovalDialog, WITH_TAKEOVER } from "../signatures/removal-plan.tsx";
+import { RemovalDialog, type Theft } from "../signatures/theft-choice.tsx";
 import { ReinviteDialog, UserState } from "./invitation.tsx";
 import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
 
@@ -62,8 +63,8 @@ function UserList() {
     // The user may have changed their own roles.
     void identity.refresh();
   };
-  const remove = (id: string, request: Takeover & { readonly password: string }) =>
-    client.call(removeUser, { ...request, id }, WITH_TAKEOVER).catch((error: unknown) => {
+  const remove = (id: string, request: Theft & { readonly password: string }) =>
+    client.call(removeUser, { ...request, id }, CONFIRMED).catch((error: unknown) => {
       // An admin may have been demoted despite the error.
       loaded.reload();
       throw error;
@@ -122,7 +123,6 @@ function UserList() {
       )}
       {removing !== null && (
         <RemovalDialog
-          removal={{ kind: "user", id: removing.id }}
           title={`Remove ${removing.name}?`}
           action="Remove user"
           busyText="Removing…"

@@ -18,7 +18,7 @@ export async function jobBearer(run: JobRun, view: TrustView): Promise<Bearer> {
   const signers = await Promise.all(
     run.intents.map(({ digest, signature }) => lastingSigner(signature, digest, view)),
   ).catch((error: unknown) => {
-    throw error instanceof MeshError ? lapsed(run) : error;
+    throw error instanceof MeshError ? lostRole(run) : error;
   });
 
   function renewed(later: TrustView): Principal | undefined {
@@ -44,11 +44,11 @@ export async function jobBearer(run: JobRun, view: TrustView): Promise<Bearer> {
   }
 
   const principal = renewed(view);
-  if (principal === undefined) throw lapsed(run);
+  if (principal === undefined) throw lostRole(run);
   return { principal, renewed };
 }
 
-function lapsed({ jobName }: JobRun): MeshError {
+function lostRole({ jobName }: JobRun): MeshError {
   return new MeshError(
     "UNAUTHENTICATED",
     `The job ${jobName} has lost its role, because its signature is no longer valid. Renew it, or submit the job again`,

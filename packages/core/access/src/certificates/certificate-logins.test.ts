@@ -33,6 +33,7 @@ async function start() {
   const certificates = { served: vi.fn(), renew: vi.fn() };
   const useCases = new CertificateUseCases(
     {
+      validSignatures: async () => [],
       node: here.nodeKey.node,
       trust,
       keyring,

@@ -23,6 +23,7 @@ async function start(mesh: CertificateMesh, siteOf: (node: string) => string = (
   const { certificates, node } = door;
   const useCases = new CertificateUseCases(
     {
+      validSignatures: async () => [],
       node: node.node,
       trust,
       keyring,

@@ -30,8 +30,9 @@ import {
   waitingRequests,
 } from "@pi-controller/trust";
 import { credentialState } from "../authentication/principal.ts";
-import { type Acting, revocationBy } from "../caller.ts";
+import { type Acting, isNewRevocation, revocationBy } from "../caller.ts";
 import { certificateLoginSeed, loginKeyOf } from "../tokens/login-key.ts";
+import { keepSignatures, type ValidSignatures } from "../tokens/withdrawal.ts";
 import { withOwnAuthority } from "../users/user-rules.ts";
 
 type RootChange = "replacing" | "replaced" | "kept";
@@ -39,6 +40,7 @@ type RootChange = "replacing" | "replaced" | "kept";
 export interface CertificateUseCaseComponents {
   readonly keyring: Pick<Keyring, "unlockAuthority">;
   readonly logger: Logger;
+  readonly validSignatures: ValidSignatures;
   readonly node: NodeId;
   readonly trust: Pick<Trust, "view" | "sign" | "nextVersion" | "publish" | "now">;
   readonly certificates: Pick<NodeCertificates, "served" | "renew">;
@@ -213,8 +215,12 @@ export class CertificateUseCases {
     return this.#withAuthority(acting, password, async (authority) => {
       const certificate = trust.view.clientCertificates.get(fingerprint);
       if (certificate === undefined) throw new MeshError("NOT_FOUND", "Client certificate not found");
-      if (certificate.revoked) return;
-      await acting.beforeRemoval?.(authority.user);
+      if (!isNewRevocation(certificate, acting)) return;
+      await keepSignatures(
+        this.#components,
+        { credentials: [fingerprint], stolen: acting.stolen },
+        authority,
+      );
       const version = trust.nextVersion(`client-certificate/${fingerprint}`);
       const issuedAt = new Date(trust.now()).toISOString();
       await trust.publish([

@@ -274,7 +274,6 @@ export const revokeApiToken = procedure({
   right: "authenticated",
   effect: "destructive",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  meanings: { FAILED_PRECONDITION: "The takeover has failed, and the token is still valid" },
   http: { method: "POST", path: `${apiTokens}/{id}/revoke`, body: tokenRevocation },
 });
 

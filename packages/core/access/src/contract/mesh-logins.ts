@@ -27,7 +27,7 @@ const loginViewSchema = z.object({
   via: z.enum(["password", "oidc"]).optional().describe("How a session logged in"),
   address: z.string().optional().describe("Where a session logged in from"),
   lastUsedAt: timestampSchema.optional().describe("Known for a session whose node has answered"),
-  dependentRecords: z.int().describe("How many signed jobs, rules and settings lapse if it is revoked"),
+  dependentRecords: z.int().describe("How many signed jobs, rules and settings were made with it"),
 });
 export type LoginView = z.infer<typeof loginViewSchema>;
 
@@ -73,7 +73,9 @@ export type LogoutRequest = z.infer<typeof logoutRequestSchema>;
 const logoutResultSchema = z.object({
   revoked: z.array(z.string()).describe("The names of the revoked tokens and certificates"),
   remaining: z.array(z.string()).describe("The names of those that still work"),
-  lapsedRecords: z.int().describe("How many signed jobs, rules and settings have to be renewed"),
+  lapsedRecords: z
+    .int()
+    .describe("How many signed jobs, rules and settings are up for review, because the access was stolen"),
   unanswered: z.array(unansweredNodeSchema).describe("Nodes that have not confirmed the logout"),
 });
 export type LogoutResult = z.infer<typeof logoutResultSchema>;
@@ -134,7 +136,7 @@ export function unlistedText({ name, reason }: UnansweredNode): string {
 
 /** The outcome of logging out everywhere, as sentences. */
 export function logoutTexts({ lapsedRecords, remaining, revoked, unanswered }: LogoutResult): string[] {
-  const lapsed = lapsedRecords === 1 ? "job, rule or setting has" : "jobs, rules or settings have";
+  const records = lapsedRecords === 1 ? "job, rule or setting is" : "jobs, rules or settings are";
   return [
     `The sessions have ended on all nodes${unanswered.length > 0 ? " that confirmed the logout" : ""}.`,
     ...unanswered.map(
@@ -142,6 +144,6 @@ export function logoutTexts({ lapsedRecords, remaining, revoked, unanswered }: L
     ),
     revoked.length > 0 && `Revoked: ${revoked.join(", ")}.`,
     remaining.length > 0 && `Tokens and certificates that still work: ${remaining.join(", ")}.`,
-    lapsedRecords > 0 && `${lapsedRecords} signed ${lapsed} lapsed.`,
+    lapsedRecords > 0 && `${lapsedRecords} signed ${records} up for review.`,
   ].filter((text) => text !== false);
 }

@@ -117,8 +117,7 @@ export const removeUser = procedure({
   right: { verb: "delete", resource: "users", name: "id" },
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   meanings: {
-    FAILED_PRECONDITION:
-      "The user is the last admin, or could only be demoted and disabled, or the takeover has failed",
+    FAILED_PRECONDITION: "The user is the last admin, or could only be demoted and disabled",
   },
   isRevised: true,
   http: { method: "POST", path: `${users}/{id}/remove`, body: removal },

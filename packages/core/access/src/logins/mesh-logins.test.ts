@@ -207,12 +207,16 @@ describe("logging out everywhere", () => {
     expect(await there.intents.verify(signature, DIGEST)).toMatchObject({ userName: "ada" });
   });
 
-  it("revokes tokens only on request, and counts the records that lapse", async () => {
+  it("revokes tokens only on request, and counts the records that a theft puts up for review", async () => {
     const { laptop, logins, newToken, sign, there, use } = await start();
     const bearer = await newToken("deploy");
     there.signatures.push(await sign({ bearer }));
     expect(await logins.logOut(laptop.userId, { password }, laptop)).toMatchObject({ remaining: ["deploy"] });
-    const result = await logins.logOut(laptop.userId, { password, revokeTokens: true }, laptop);
+    const result = await logins.logOut(
+      laptop.userId,
+      { password, revokeTokens: true },
+      { ...laptop, stolen: true },
+    );
     expect(result).toMatchObject({ revoked: ["deploy"], remaining: [], lapsedRecords: 1 });
     await expect(use(bearer)).rejects.toThrow("revoked");
   });

@@ -11,9 +11,9 @@ import { findApiToken } from "../authentication/bearer.ts";
 import { credentialState } from "../authentication/principal.ts";
 import { type Acting, type PresentedCredentials, revocationBy } from "../caller.ts";
 import type { LoginList, LoginView, LogoutRequest, LogoutResult } from "../contract/index.ts";
-import type { ValidSignatures } from "../tokens/carry-over.ts";
 import { earlyExpiry } from "../tokens/early-expiry.ts";
 import { readClaims } from "../tokens/intent-claims.ts";
+import { keepSignatures, type ValidSignatures } from "../tokens/withdrawal.ts";
 import { type MeshCaller, MeshSessions, type MeshSessionsComponents } from "./mesh-sessions.ts";
 import { askOthers } from "./other-nodes.ts";
 
@@ -69,7 +69,6 @@ export class MeshLogins {
     try {
       if (userId !== id && authority === undefined)
         throw new MeshError("PERMISSION_DENIED", "Only an admin can log another user out everywhere");
-      await caller.beforeRemoval?.(key);
       return await this.#logOutWith(authority ?? key, { ...request, user }, caller);
     } finally {
       authority?.wipe();
@@ -102,16 +101,17 @@ export class MeshLogins {
     caller: MeshCaller,
   ): Promise<LogoutResult> {
     const { deliver, onUserChanged, store, trust } = this.#components;
-    // Both come first, because the logout may end the caller's own login, and makes signatures lapse.
+    // Both come first, because the logout may end the caller's own login, and a theft ends signatures.
     const { items } = await this.sessions.list(caller, { all: false });
-    const isTakenOver = caller.beforeRemoval !== undefined;
-    const signers = revokeTokens === true && !isTakenOver ? await this.#signers() : [];
+    const signers = revokeTokens === true && caller.stolen === true ? await this.#signers() : [];
     const kept = keepCurrent === true ? caller.principal.credentialId : undefined;
     const credentials = this.#credentials().filter((credential) => credential.user === user.id);
     const mayRevoke = ({ kind }: Credential) => kind === "api-token" || key.signer.kind === "authority";
     const revoked = credentials.filter(
       (each) => revokeTokens === true && idOf(each) !== kept && mayRevoke(each),
     );
+    const withdrawal = { credentials: revoked.map(idOf), stolen: caller.stolen };
+    const lists = revoked.length === 0 ? [] : await keepSignatures(this.#components, withdrawal, key);
     const exceptSession = items.find(({ id }) => id === kept)?.id;
     // Counting minutes lets a node that has missed earlier logouts outrank them. If its clock is behind, it just counts up.
     const version = Math.max(
@@ -127,7 +127,9 @@ export class MeshLogins {
     await store.sync();
     const change = `logged out everywhere by ${caller.principal.userName}${revoked.length > 0 ? ", tokens revoked" : ""}`;
     onUserChanged({ userName: user.name, change }, caller);
-    const delivery = await askOthers(this.#components, (node) => deliver(node, [logout, ...revocations]));
+    const delivery = await askOthers(this.#components, (node) =>
+      deliver(node, [logout, ...revocations, ...lists]),
+    );
     return {
       revoked: revoked.map(({ name }) => name),
       remaining: credentials.filter((each) => !revoked.includes(each)).map(({ name }) => name),
@@ -136,7 +138,7 @@ export class MeshLogins {
     };
   }
 
-  /** Leaves out expired ones: they let nobody in, and revoking them would only end what they have signed. */
+  /** Leaves out expired ones, which let nobody in. */
   #credentials(): Credential[] {
     const { trust } = this.#components;
     return [...trust.view.apiTokens.values(), ...trust.view.clientCertificates.values()]

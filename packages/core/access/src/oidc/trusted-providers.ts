@@ -6,11 +6,11 @@ import {
   type Trust,
   type TrustView,
 } from "@pi-controller/trust";
-import type { Acting } from "../caller.ts";
+import { type Acting, isNewRevocation, revocationBy } from "../caller.ts";
 import type { OidcProviderView } from "../contract/oidc-providers.ts";
 import type { SessionStore } from "../sessions/session-store.ts";
-import type { ValidSignatures } from "../tokens/carry-over.ts";
 import { readClaims } from "../tokens/intent-claims.ts";
+import { keepSignatures, type ValidSignatures } from "../tokens/withdrawal.ts";
 import { withOwnAuthority } from "../users/user-rules.ts";
 import { type TrustedProvider, verifyWithKey } from "./id-token.ts";
 import { type OidcOptions, OidcProvider, type ProviderComponents } from "./provider.ts";
@@ -111,6 +111,9 @@ export class TrustedProviders {
         loginSeconds: Math.ceil(store.limits.absoluteMs / 1_000),
         revoked: false,
       } as const;
+      // Older signatures may have been made later in their logins than the new limit allows.
+      if (draft.loginSeconds < (before?.loginSeconds ?? 0))
+        await keepSignatures(this.#components, { credentials: [draft.id] }, authority);
       await trust.publish([trust.sign(draft, [authority])]);
       return viewOf(this.#require(draft.id));
     });
@@ -125,15 +128,17 @@ export class TrustedProviders {
   revoke(id: string, { password }: Confirmation, acting: Acting): Promise<void> {
     const { keyring, trust } = this.#components;
     return withOwnAuthority(keyring, acting, password, async (authority) => {
-      const { issuer, revoked } = this.#require(id);
-      // A repeated request must not revoke what has been trusted since.
-      if (revoked) return;
-      await acting.beforeRemoval?.(authority.user);
-      const envelopes = [...trust.view.oidcProviders.values()]
-        .filter((each) => !each.revoked && sameUrl(each.issuer, issuer))
-        .map(({ version: _version, issuedAt: _issuedAt, ...draft }) =>
-          trust.sign({ ...draft, revoked: true }, [authority]),
-        );
+      const named = this.#require(id);
+      if (!isNewRevocation(named, acting)) return;
+      const ending = [...trust.view.oidcProviders.values()]
+        .filter((each) => isNewRevocation(each, acting) && sameUrl(each.issuer, named.issuer))
+        // A repeated request must not revoke what has been trusted since.
+        .filter(({ revoked }) => revoked || !named.revoked);
+      const credentials = ending.map((each) => each.id);
+      await keepSignatures(this.#components, { credentials, stolen: acting.stolen }, authority);
+      const envelopes = ending.map(({ version: _version, issuedAt: _issuedAt, ...draft }) =>
+        trust.sign({ ...draft, ...revocationBy(acting) }, [authority]),
+      );
       await trust.publish(envelopes);
     });
   }

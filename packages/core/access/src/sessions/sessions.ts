@@ -27,9 +27,9 @@ import type { Acting, LoginOrigin, PresentedCredentials, Principal } from "../ca
 import type { ChangeGate } from "../gateway/change-gate.ts";
 import { type Factor, factorOf } from "../second-factor/state.ts";
 import { makeJwt, stopPass } from "../tokens/access-jwt.ts";
-import { hashesToCarry, type ValidSignatures } from "../tokens/carry-over.ts";
 import { signDelegation } from "../tokens/jws.ts";
 import { makeUserJwt } from "../tokens/user-jwt.ts";
+import { keepSignatures, type ValidSignatures } from "../tokens/withdrawal.ts";
 import { jwtSource } from "./jwt-source.ts";
 import {
   endsAt,
@@ -177,7 +177,7 @@ export class Sessions implements Service {
 
   /** @throws MeshError UNAUTHENTICATED */
   async changePassword({ password, newPassword }: PasswordChange, acting: Acting): Promise<void> {
-    const { hasher, trust, validSignatures } = this.#components;
+    const { hasher, trust } = this.#components;
     const { principal, address } = acting;
     if (principal.userId === null) {
       throw new MeshError("PERMISSION_DENIED", "Change your password at the OpenID provider");
@@ -185,14 +185,8 @@ export class Sessions implements Service {
     // Rate-limited like a login, so that a stolen session cannot be used to guess the password.
     const key = await this.#unlock({ id: principal.userId }, principal.userName, password, address);
     const { user, seed } = key;
-    const carry = async () =>
-      hashesToCarry(await validSignatures(), { userId: user.id, isReset: false }, trust.view);
-    const envelope = await credentialOf(
-      { signer: trust, hasher, hashesToCarry: carry },
-      user,
-      seed,
-      newPassword,
-    );
+    const envelope = await credentialOf({ signer: trust, hasher }, user, seed, newPassword);
+    await keepSignatures(this.#components, { passwordOf: user.id }, key);
     const credentialVersion = trust.nextVersion(`credential/${user.id}`);
     await this.publishKeepingSession(envelope, key, acting, { credentialVersion });
     this.#useAuthority(key);

@@ -36,7 +36,7 @@ export interface TestLogins {
   readonly locked: string[];
   /** One entry for each time that the authority was unsealed for pending work. */
   readonly unlocked: AuthorityKey[];
-  /** The signatures that count as valid during a password change. */
+  /** The signatures that count as valid when access is withdrawn. */
   readonly signatures: string[];
   dispose(): Promise<void>;
 }
@@ -84,7 +84,10 @@ export async function testLogins(
     sessions,
     gate,
     authenticator: new CredentialAuthenticator({ clock, trust, sessions: store, limit, node: nodeKey.node }),
-    apiTokens: new ApiTokens({ trust, keyring }, { node: nodeKey.node }),
+    apiTokens: new ApiTokens(
+      { trust, keyring, validSignatures: async () => signatures },
+      { node: nodeKey.node },
+    ),
     limit,
     locked,
     unlocked,

@@ -51,15 +51,6 @@ async function failure(run: Promise<unknown>): Promise<MeshError> {
 const request = { name: "script", expiresInDays: 30, password: BOB_PASSWORD };
 
 describe("ApiTokens", () => {
-  it("runs a takeover between the password check and the revocation, which a failure prevents", async () => {
-    const { id } = await here.apiTokens.create(request, bob);
-    const by = { ...ada, beforeRemoval: () => Promise.reject(new Error("not taken over")) };
-    const revoke = (password: string) => here.apiTokens.revoke(id, { password }, by);
-    await expect(revoke("a wrong password")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
-    await expect(revoke(TEST_PASSWORD)).rejects.toThrow("not taken over");
-    expect(here.apiTokens.list(bob, false)).toMatchObject([{ state: "valid" }]);
-  });
-
   it("returns the secret once, and never stores it in the mesh", async () => {
     const made = await here.apiTokens.create(request, bob);
     const [view] = here.apiTokens.list(bob, false);
@@ -129,7 +120,10 @@ describe("ApiTokens", () => {
       admittedBy: { kind: "authority", user: ada.principal.userId ?? "" },
     } as const;
     await mesh.trust.publish([mesh.trust.sign(entry, [mesh.authority])]);
-    const there = new ApiTokens({ trust: mesh.trust, keyring: here.keyring }, { node: stolen.node });
+    const there = new ApiTokens(
+      { trust: mesh.trust, keyring: here.keyring, validSignatures: async () => [] },
+      { node: stolen.node },
+    );
     const { token } = await there.create(request, bob);
     expect(await here.authenticator.authenticate({ bearer: token }, origin())).toBeDefined();
     await mesh.clock.advance(1_000);
@@ -147,7 +141,7 @@ describe("ApiTokens", () => {
 
   it("limits the number of tokens per user", async () => {
     const few = new ApiTokens(
-      { trust: mesh.trust, keyring: here.keyring },
+      { trust: mesh.trust, keyring: here.keyring, validSignatures: async () => [] },
       { node: mesh.node.node, maxPerUser: 2 },
     );
     const first = await few.create(request, bob);

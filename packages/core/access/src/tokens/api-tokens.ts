@@ -18,15 +18,16 @@ import {
   type SigningKey,
   type Trust,
   toBase64Url,
-  type UserKey,
   withAuthority,
 } from "@pi-controller/trust";
 import { type ApiToken, credentialState } from "../authentication/principal.ts";
-import { type Acting, revocationBy } from "../caller.ts";
+import { type Acting, isNewRevocation, revocationBy } from "../caller.ts";
+import { keepSignatures, type ValidSignatures } from "./withdrawal.ts";
 
 export interface ApiTokensComponents {
   readonly trust: Pick<Trust, "view" | "sign" | "publish" | "now" | "clock">;
   readonly keyring: Keyring;
+  readonly validSignatures: ValidSignatures;
 }
 
 export interface ApiTokensOptions {
@@ -106,17 +107,17 @@ export class ApiTokens {
     if (token === undefined) throw new MeshError("NOT_FOUND", "API token not found");
     if (token.user === userId) {
       const key = await keyring.unlockUser({ id: userId }, password);
-      await this.#publishRevoked(token, key, key, acting);
+      await this.#publishRevoked(token, key, acting);
       return;
     }
     await withAuthority(keyring, acting, password, (authority) =>
-      this.#publishRevoked(token, authority, authority.user, acting),
+      this.#publishRevoked(token, authority, acting),
     );
   }
 
-  async #publishRevoked(token: ApiToken, key: SigningKey, caller: UserKey, acting: Acting): Promise<void> {
-    if (token.revoked) return;
-    await acting.beforeRemoval?.(caller);
+  async #publishRevoked(token: ApiToken, key: SigningKey, acting: Acting): Promise<void> {
+    if (!isNewRevocation(token, acting)) return;
+    await keepSignatures(this.#components, { credentials: [token.id], stolen: acting.stolen }, key);
     const { trust } = this.#components;
     const { version: _, issuedAt: __, ...content } = token;
     await trust.publish([trust.sign({ ...content, ...revocationBy(acting) }, [key])]);

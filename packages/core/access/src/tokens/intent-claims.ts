@@ -29,6 +29,10 @@ export function readClaims(signature: string): IntentClaims | undefined {
   }
 }
 
+export function dependsOnPassword({ via }: IntentClaims): boolean {
+  return via === "session" || via === "oidc";
+}
+
 const versionsSchema = z.object({ userVersion: z.int(), credentialVersion: z.int() });
 
 /** Reads the account's versions at the password or OpenID login behind a signature, without verifying them. */

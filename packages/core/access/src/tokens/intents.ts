@@ -6,6 +6,7 @@ import {
   type StatementOf,
   type TrustView,
   type UserKey,
+  wasNodeStolen,
   wasUserStolen,
 } from "@pi-controller/trust";
 import { principalOfJwt } from "../authentication/bearer.ts";
@@ -14,10 +15,10 @@ import { holdsRole } from "../authorize.ts";
 import type { Acting, PresentedCredentials, Principal } from "../caller.ts";
 import { type JwtSourceComponents, jwtSource } from "../sessions/jwt-source.ts";
 import { loginHolds } from "../sessions/session.ts";
-import { carriedSigner, dependsOnPassword } from "./carry-over.ts";
-import { type IntentClaims, readClaims, readLoginVersions } from "./intent-claims.ts";
+import { dependsOnPassword, type IntentClaims, readClaims, readLoginVersions } from "./intent-claims.ts";
 import { INTENT_TYPE, signDelegation } from "./jws.ts";
 import { trustsNode } from "./jwt-logins.ts";
+import { findKept, type Kept, signerOfKept } from "./kept-signatures.ts";
 import {
   type JwtFacts,
   type JwtSource,
@@ -67,7 +68,8 @@ export type Examination =
 /**
  * Signed requests that run later, for example on a node that is unreachable now. An intent outlives its session, which only one
  * node knows. It ends with its user, their rights, a revocation of the API token, certificate or OpenID provider behind it, or the
- * theft of the node that signed it. Only one that signs a lasting record outlives a change of password; see `carry-over.ts`.
+ * theft of the node that signed it. It also ends with the password. One that signs a lasting record outlives all of that
+ * except a theft; see `withdrawal.ts`.
  */
 export class Intents {
   readonly #components: JwtSourceComponents;
@@ -104,15 +106,6 @@ export class Intents {
     return token;
   }
 
-  /** Like `sign`, for a caller whose login is about to end or cannot sign, and who has entered their password. */
-  signWithKey(user: UserKey, digest: string, validForMs: number): string {
-    const { nodeKey, trust } = this.#components;
-    const { credentials, meshId } = trust.view;
-    const credentialVersion = credentials.get(user.user.id)?.version ?? 1;
-    const login = { meshId, nodeKey, user, credentialVersion, sessionId: "takeover", nowMs: trust.now() };
-    return signWithoutSession(login, digest, validForMs);
-  }
-
   /** After a provider has changed its keys, other nodes would ignore the signature, and nobody would tell the user. */
   async #requireVerifiable(token: string, digest: string): Promise<void> {
     try {
@@ -134,7 +127,7 @@ export class Intents {
 
   /**
    * Like `verify`, for settings that last for years: it accepts an expired signature, and one whose login or API token has
-   * ended, and one that was carried over to a new password. All other checks apply.
+   * ended, and one that a withdrawal of access has kept. All other checks apply.
    */
   async verifyLasting(text: string, digest: string): Promise<Principal> {
     return lastingSignerOf(text, digest, this.#components.trust.view);
@@ -160,22 +153,22 @@ export class Intents {
    * Looks up who is behind a signature that this node has verified before. It verifies nothing, so the answer survives a change
    * of password, and the end of the login or API token.
    *
-   * @returns `signer` with the user's current rights, without a token's scope; undefined if the user is disabled or deleted
    * @throws MeshError UNAUTHENTICATED if the signature cannot be read
    */
   recall(text: string): Omit<RecalledIntent, "signer"> & { readonly signer: Principal | undefined } {
     const { view } = this.#components.trust;
     const claims = claimsOf(text);
     const { cred, iat, node, sub } = claims;
-    const signer = this.recallUser(sub, cred);
+    const kept = findKept(text, claims, view);
+    const signer = kept?.author ?? this.recallUser(sub, cred);
     return {
       signer,
       isUserStolen: wasUserStolen(view, sub, iat * 1_000),
       holdsRole: (role) => signer !== undefined && holdsRole(signer.rules, role, view),
       userId: sub,
       node,
-      isNodeTrusted: trustsNode(view, node, { offline: true }),
-      credential: stateOfCredential(text, claims, view),
+      isNodeTrusted: kept ? !wasNodeStolen(view, node) : trustsNode(view, node, { offline: true }),
+      credential: kept?.hasLostToken === false ? "valid" : stateOfCredential(text, claims, view),
     };
   }
 
@@ -191,7 +184,7 @@ export class Intents {
 /**
  * Verifies a lasting signature once, for a caller that has to follow its signer's rights without waiting.
  *
- * @returns a function that gives the signer in a later view, or undefined if the signature has lapsed by then
+ * @returns a function that gives the signer in a later view, or undefined if the signature is not valid then
  * @throws MeshError UNAUTHENTICATED
  */
 export async function lastingSigner(
@@ -199,13 +192,14 @@ export async function lastingSigner(
   digest: string,
   view: TrustView,
 ): Promise<(later: TrustView) => Principal | undefined> {
-  const { iat, via } = claimsOf(text);
-  const signedAtMs = iat * 1_000;
-  // A signature that has outlived its API token has lost the token's scope, and would lend all of the user's rights.
-  const carriedIn = (each: TrustView) =>
-    via === "api-token" ? undefined : carriedSigner(text, digest, each);
-  const jwt = carriedIn(view) === undefined ? await verifyIntent(text, digest, view, signedAtMs) : undefined;
-  return (later) => carriedIn(later) ?? (jwt && principalOfJwt(jwt, later, signedAtMs));
+  const claims = claimsOf(text);
+  const signedAtMs = claims.iat * 1_000;
+  function keptIn(each: TrustView): Principal | undefined {
+    const kept = keptFor(text, claims, digest, each);
+    return kept?.hasLostToken === false ? signerOfKept(kept) : undefined;
+  }
+  const jwt = keptIn(view) === undefined ? await verifyIntent(text, digest, view, signedAtMs) : undefined;
+  return (later) => keptIn(later) ?? (jwt && principalOfJwt(jwt, later, signedAtMs));
 }
 
 /** Whether `lastingSigner` still accepts the credential behind a signature that has been verified before. */
@@ -214,7 +208,7 @@ function stateOfCredential(
   claims: IntentClaims,
   view: TrustView,
 ): RecalledIntent["credential"] {
-  const { cred, digest, provider, sub } = claims;
+  const { cred, provider, sub } = claims;
   if (!dependsOnPassword(claims)) {
     const credential = view.apiTokens.get(cred) ?? view.clientCertificates.get(cred);
     if (credential === undefined) return "gone";
@@ -227,13 +221,19 @@ function stateOfCredential(
     userId: sub,
     ...(provider !== undefined && { providerId: provider }),
   };
-  if (login !== undefined && loginHolds(login, view)) return "valid";
-  return carriedSigner(text, digest, view) === undefined ? "gone" : "valid";
+  return login !== undefined && loginHolds(login, view) ? "valid" : "gone";
 }
 
-async function lastingSignerOf(text: string, digest: string, view: TrustView): Promise<Principal> {
+/** See `Intents.verifyLasting`. */
+export async function lastingSignerOf(text: string, digest: string, view: TrustView): Promise<Principal> {
+  const claims = claimsOf(text);
+  const kept = keptFor(text, claims, digest, view);
   // The time is read before verification, which then covers the same text.
-  return carriedSigner(text, digest, view) ?? signerOf(text, digest, view, claimsOf(text).iat * 1_000);
+  return kept ? signerOfKept(kept) : signerOf(text, digest, view, claims.iat * 1_000);
+}
+
+function keptFor(text: string, claims: IntentClaims, digest: string, view: TrustView): Kept | undefined {
+  return claims.digest === digest ? findKept(text, claims, view) : undefined;
 }
 
 /** Explains a refused signature by what it says about itself, which a forger can choose freely. */
@@ -306,26 +306,12 @@ export function firstIntents(components: FirstIntentsComponents): (digest: strin
     .map(({ statement }) => JSON.parse(statement) as StatementOf<"credential">)
     .find(({ kind, user }) => kind === "credential" && user === admin.user.id);
   const credentialVersion = credential?.version ?? 1;
-  const login = { meshId, nodeKey, user: admin, credentialVersion, sessionId: "founding", nowMs };
-  return (digest) => signWithoutSession(login, digest, SIGNED_FOR_MS);
-}
-
-interface KeyLogin extends Pick<JwtSourceComponents, "nodeKey">, Pick<JwtFacts, "meshId" | "nowMs"> {
-  readonly user: UserKey;
-  readonly credentialVersion: number;
-  /** Only a label, because no such session exists. */
-  readonly sessionId: string;
-}
-
-/** Signs as a login with the user's password would. */
-function signWithoutSession(login: KeyLogin, digest: string, validForMs: number): string {
-  const { credentialVersion, meshId, nodeKey, nowMs, sessionId, user } = login;
-  const { id: userId, version: userVersion } = user.user;
+  const { id: userId, version: userVersion } = admin.user;
   const { node } = nodeKey;
-  const endsAtMs = nowMs + Math.max(validForMs, 60_000);
+  const endsAtMs = nowMs + 60_000;
   const exp = Math.floor(endsAtMs / 1_000);
   const claims = { sub: userId, iss: meshId, node, userVersion, credentialVersion, exp };
-  const delegation = signDelegation(claims, user);
-  const source = { via: "session", userId, sessionId, delegation, nodeKey } as const;
-  return makeIntent(digest, validForMs, source, { meshId, node, nowMs, endsAtMs }).token;
+  const delegation = signDelegation(claims, admin);
+  const source = { via: "session", userId, sessionId: "founding", delegation, nodeKey } as const;
+  return (digest) => makeIntent(digest, SIGNED_FOR_MS, source, { meshId, node, nowMs, endsAtMs }).token;
 }

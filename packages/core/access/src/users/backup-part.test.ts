@@ -4,7 +4,7 @@ import { TEST_PASSWORD, testMesh } from "@pi-controller/trust/testing";
 import { expect, it, onTestFinished } from "vitest";
 import * as contract from "../contract/index.ts";
 import { usersBackupPart } from "./backup-part.ts";
-import { listRoles, putRole } from "./roles.ts";
+import { listRoles } from "./roles.ts";
 import { as, startSide } from "./users.fixture.ts";
 
 const SAVED: RoleChange = {
@@ -23,10 +23,10 @@ it.each<[Partial<RoleChange>, string[]]>([
   const { trust } = mesh;
   const side = await startSide(mesh, trust);
   const ada = await as(side, "ada", TEST_PASSWORD);
-  await putRole(side.logins, "gardener", SAVED, ada);
+  await side.users.putRole("gardener", SAVED, ada);
   const part = usersBackupPart(trust);
   const saved = (await part.save()) ?? [];
-  await putRole(side.logins, "gardener", { ...SAVED, ...change }, ada);
+  await side.users.putRole("gardener", { ...SAVED, ...change }, ada);
   const call = async (procedure: unknown) => ({
     items: procedure === contract.listRoles ? listRoles(trust.view) : [],
   });

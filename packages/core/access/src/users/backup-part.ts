@@ -8,7 +8,7 @@ import {
 import { fieldError, type RoleView, type UserView } from "@pi-controller/schema";
 import { type StatementOf, savedStatements, type Trust, verifySaved } from "@pi-controller/trust";
 import * as z from "zod";
-import { createUser, listRoles, listUsers, NO_TAKEOVER, putRole, updateUser } from "../contract/index.ts";
+import { createUser, listRoles, listUsers, putRole, updateUser } from "../contract/index.ts";
 
 /**
  * The signed statements about users, roles, API tokens and members. The part has no `restore`, because a restored mesh is
@@ -58,12 +58,7 @@ function compareRole(
     name,
     change,
     validate: () => ownPassword(request),
-    apply: () =>
-      request.calls.call(
-        putRole,
-        { ...role, ...NO_TAKEOVER, password: ownPassword(request) },
-        request.context,
-      ),
+    apply: () => request.calls.call(putRole, { ...role, password: ownPassword(request) }, request.context),
   };
 }
 
@@ -84,11 +79,7 @@ function compareUser(
     change,
     validate: () => ownPassword(request),
     apply: () =>
-      calls.call(
-        updateUser,
-        { id: current.id, ...saved, ...NO_TAKEOVER, password: ownPassword(request) },
-        context,
-      ),
+      calls.call(updateUser, { id: current.id, ...saved, password: ownPassword(request) }, context),
   };
 }
 

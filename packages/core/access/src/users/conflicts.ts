@@ -3,7 +3,7 @@ import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { PartEdit, StatementOf, Trust } from "@pi-controller/trust";
-import { NO_TAKEOVER, putRole, updateUser } from "../contract/index.ts";
+import { putRole, updateUser } from "../contract/index.ts";
 import { type ConflictNotes, namesakesOf } from "./user-rules.ts";
 
 type User = StatementOf<"user">;
@@ -72,7 +72,7 @@ function ofUser({ calls }: UserConflictsComponents, user: User, edit: PartEdit<U
     note: part === "displayName" ? undefined : COMMON_ACCESS,
     needsPassword: true,
     restore: (call, password = "") =>
-      calls.call(updateUser, { id: user.id, ...fieldIn(value), ...NO_TAKEOVER, password }, call),
+      calls.call(updateUser, { id: user.id, ...fieldIn(value), password }, call),
   };
 }
 
@@ -94,7 +94,7 @@ function ofRole({ calls }: UserConflictsComponents, role: Role, edit: PartEdit<R
     needsPassword: true,
     restore(call, password = "") {
       const change = { description: value.description ?? role.description, rules: value.rules ?? role.rules };
-      return calls.call(putRole, { name, ...change, ...NO_TAKEOVER, password }, call);
+      return calls.call(putRole, { name, ...change, password }, call);
     },
   };
 }

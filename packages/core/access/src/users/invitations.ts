@@ -15,6 +15,7 @@ import {
   type StatementSigner,
   seedSubject,
   type UserSecret,
+  unsealedUser,
   userByTypedName,
 } from "@pi-controller/trust";
 import { toBase64Url, unseal } from "@pi-controller/trust/crypto";
@@ -27,7 +28,7 @@ import {
   type InvitationTerms,
   type NewInvitation,
 } from "../contract/index.ts";
-import { hashesToCarry } from "../tokens/carry-over.ts";
+import { keepSignatures } from "../tokens/withdrawal.ts";
 import type { Users, UsersComponents } from "./users.ts";
 
 const TOKEN_BYTES = 20;
@@ -109,7 +110,7 @@ export class Invitations {
   }
 
   async #setPassword({ newPassword, token }: InvitationAcceptance): Promise<void> {
-    const { hasher, trust, validSignatures } = this.#components;
+    const { hasher, trust } = this.#components;
     const { credential, expiresAt, user } = this.#require(token);
     const seed = unseal(keysOf(token).wrapKey, credential.sealedSeed, seedSubject(user.id));
     // If both sides of a partition accept the link, the earlier use has the higher version, and ends the other's sessions.
@@ -118,9 +119,8 @@ export class Invitations {
     const signer: StatementSigner = {
       sign: (draft, keys) => trust.sign(draft.kind === "credential" ? { ...draft, version } : draft, keys),
     };
-    const carry = async () =>
-      hashesToCarry(await validSignatures(), { userId: user.id, isReset: false }, trust.view);
-    const envelope = await credentialOf({ signer, hasher, hashesToCarry: carry }, user, seed, newPassword);
+    const envelope = await credentialOf({ signer, hasher }, user, seed, newPassword);
+    await keepSignatures(this.#components, { passwordOf: user.id }, unsealedUser(user, seed));
     // Hashing takes long enough for a revocation to arrive.
     this.#require(token);
     await trust.publish([envelope]);

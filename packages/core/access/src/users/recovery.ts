@@ -11,9 +11,9 @@ import {
   unpackAuthorityKeys,
   userByTypedName,
 } from "@pi-controller/trust";
-import { hashesToCarry } from "../tokens/carry-over.ts";
 import { earlyExpiry } from "../tokens/early-expiry.ts";
 import { readClaims } from "../tokens/intent-claims.ts";
+import { keepSignatures } from "../tokens/withdrawal.ts";
 import { changedUser, signerFrom } from "./user-rules.ts";
 import type { UsersComponents } from "./users.ts";
 
@@ -31,7 +31,7 @@ export interface AdminRecovery {
 
 /**
  * Gives an admin a new password and new keys, which also removes their second factor and ends their logins. The records that
- * they signed stay valid. All statements are published together, so an interruption changes nothing.
+ * they signed stay valid. The reset is published at once, so an interruption cannot lock them out.
  *
  * @returns the admin's name
  * @throws MeshError INVALID_ARGUMENT naming `userName`, with the names of the admins; DATA_LOSS for another mesh's keys
@@ -40,22 +40,15 @@ export async function recoverAdmin(
   components: Components,
   { newPassword, secrets, userName }: AdminRecovery,
 ): Promise<string> {
-  const { hasher, trust, validSignatures } = components;
+  const { hasher, trust } = components;
   const keys = unpackAuthorityKeys(secrets, trust.view.authority);
   try {
+    await keepSignatures(components, { users: [chooseAdmin(trust.view, userName).id] }, keys);
     const admin = chooseAdmin(trust.view, userName);
     const user = changedUser(admin, { newPassword }, trust);
     // The new key and the box that is sealed to it have to win or lose together.
     const signer = signerFrom(trust, user.version);
-    // The tokens are kept, so the same signatures need carrying as for a change of password.
-    const carry = async () =>
-      hashesToCarry(await validSignatures(), { userId: admin.id, isReset: false }, trust.view);
-    const { envelopes, key } = await resetUser(
-      { signer, hasher, hashesToCarry: carry },
-      user,
-      newPassword,
-      keys,
-    );
+    const { envelopes, key } = await resetUser({ signer, hasher }, user, newPassword, keys);
     const authority: AuthorityKey = { ...keys, user: key };
     await trust.publish([
       ...envelopes,

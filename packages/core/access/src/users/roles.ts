@@ -19,11 +19,14 @@ import {
   type Trust,
   type TrustView,
 } from "@pi-controller/trust";
+import { effectiveRules } from "../authorize.ts";
 import type { Acting } from "../caller.ts";
+import { keepSignatures, type ValidSignatures } from "../tokens/withdrawal.ts";
 import { WITHDRAWAL_LEAD, withOwnAuthority } from "./user-rules.ts";
 
 export interface RolesComponents {
-  readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion">;
+  readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
+  readonly validSignatures: ValidSignatures;
   readonly keyring: Pick<Keyring, "unlockAuthority">;
 }
 
@@ -59,11 +62,12 @@ export function revisionOfRole(role: Pick<RoleView, "description" | "rules"> | u
  * Creates or replaces a role. Only the built-in `admin` makes a user a keeper of the authority, whatever a custom role allows.
  */
 export async function putRole(
-  { trust, keyring }: RolesComponents,
+  components: RolesComponents,
   name: string,
   change: RoleChange,
   acting: Acting,
 ): Promise<RoleView> {
+  const { keyring, trust } = components;
   requireKnownResources(trust.view.accessModel, { field: "rules", subject: "role" }, change.rules);
   if (isReservedRole(parseInput(roleNameSchema, name, "role name"))) throw builtInError(name);
   const before = unchangedRole(trust, name, acting);
@@ -74,7 +78,12 @@ export async function putRole(
     );
   }
   const description = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
-    await acting.beforeRemoval?.(authority.user);
+    const users = [...trust.view.users.values()]
+      .filter(({ roles }) => roles.includes(name))
+      .map(({ id }) => id);
+    // A custom role may take the place of a built-in one.
+    if (users.length > 0 && !coversRules(change.rules, effectiveRules([name], trust.view, null)))
+      await keepSignatures(components, { users, stolen: acting.stolen }, authority);
     const current = unchangedRole(trust, name, acting);
     const description = change.description ?? current?.description ?? "";
     await publishRole(trust, { name, description, rules: change.rules, deleted: false }, authority);

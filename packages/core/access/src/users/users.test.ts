@@ -49,23 +49,6 @@ describe("Users", () => {
     expect(here.users.list(ada).map(({ name }) => name)).toEqual(["ada", "bob"]);
   });
 
-  it.each([
-    ["removal", (id: string, by: Acting, password: string) => here.users.remove(id, { password }, by)],
-    [
-      "disabling",
-      (id: string, by: Acting, password: string) => here.users.change(id, { disabled: true, password }, by),
-    ],
-  ])(
-    "runs a takeover between the password check and the %s, which a failure prevents",
-    async (_what, withdraw) => {
-      const { id } = await create();
-      const by = { ...ada, beforeRemoval: () => Promise.reject(new Error("not taken over")) };
-      await expect(withdraw(id, by, "a wrong password")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
-      await expect(withdraw(id, by, TEST_PASSWORD)).rejects.toThrow("not taken over");
-      expect(here.users.get(id, ada).disabled).toBe(false);
-    },
-  );
-
   it("creates a user who can log in on every node with the given role", async () => {
     const bob = await create();
     expect(bob).toMatchObject({ name: "bob", roles: ["operator"], canUnseal: false, self: false });

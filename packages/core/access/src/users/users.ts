@@ -27,7 +27,7 @@ import {
 import { keepsAuthority, timestamp } from "../authentication/principal.ts";
 import type { Acting } from "../caller.ts";
 import { factorOf, unusedRecoveryCodes } from "../second-factor/state.ts";
-import { hashesToCarry, type ValidSignatures } from "../tokens/carry-over.ts";
+import { keepSignatures, type ValidSignatures } from "../tokens/withdrawal.ts";
 import { listRoles, putRole, removeRole } from "./roles.ts";
 import {
   type Change,
@@ -135,10 +135,11 @@ export class Users {
   change(id: string, change: Change, acting: Acting): Promise<UserView> {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
-      this.#plan(id, change, acting);
+      const planned = this.#plan(id, change, acting);
       const hadFactor = factorOf(id, trust.view) !== undefined;
       const { user, what } = await withOwnAuthority(keyring, acting, change.password, async (authority) => {
-        await acting.beforeRemoval?.(authority.user);
+        if (withdrawsAccess(planned))
+          await keepSignatures(this.#components, { users: [id], stolen: acting.stolen }, authority);
         // Plan again, or this would undo a change that has arrived in the meantime.
         const { before, changed } = this.#plan(id, change, acting);
         const what = describeChange(before, changed, change.newPassword !== undefined);
@@ -165,7 +166,7 @@ export class Users {
       requireRevision(this.revisionOf(id), `The user ${this.#require(id).name}`, acting);
       requireAdmin(trust.view, removed(this.#require(id)));
       const user = await withOwnAuthority(keyring, acting, password, async (authority) => {
-        await acting.beforeRemoval?.(authority.user);
+        await keepSignatures(this.#components, { users: [id], stolen: acting.stolen }, authority);
         // Read again, because the user may have become an admin in the meantime.
         const current = this.#require(id);
         return isKeeper(current) || current.unconfirmedDemotion
@@ -276,7 +277,8 @@ export class Users {
     const admins = [...trust.view.users.values()].filter(
       (user) => isKeeper(user) || user.unconfirmedDemotion,
     );
-    const keys = new Set(["authority", ...[demoted, ...admins].map(keyOf)]);
+    const lists = (trust.view.keptSignatures ?? []).filter(({ author }) => author === demoted.id);
+    const keys = new Set(["authority", ...[demoted, ...admins, ...lists].map(keyOf)]);
     if (!(await exchangeWithMajority([...keys]))) return "no majority";
     if (!demotionStands(trust.view, demoted.id, authority.user.user.id)) return "conflict";
     const current = trust.view.users.get(demoted.id);
@@ -297,20 +299,10 @@ export class Users {
     authority: AuthorityKey,
     authorityVersion?: number,
   ): Promise<User> {
-    const { hasher, trust, validSignatures } = this.#components;
+    const { hasher, trust } = this.#components;
     const signer = signerFrom(trust, user.version);
     if (newPassword !== undefined) {
-      // Disabling a user ends their signatures for good, even together with a new password.
-      const carry = async () =>
-        user.disabled
-          ? []
-          : hashesToCarry(await validSignatures(), { userId: user.id, isReset: true }, trust.view);
-      const { envelopes, key } = await resetUser(
-        { signer, hasher, hashesToCarry: carry },
-        user,
-        newPassword,
-        authority,
-      );
+      const { envelopes, key } = await resetUser({ signer, hasher }, user, newPassword, authority);
       return this.#publish(key.user, envelopes, authority, authorityVersion);
     }
     const { version: _version, issuedAt: _issuedAt, ...draft } = user;
@@ -387,6 +379,14 @@ export class Users {
       }),
     };
   }
+}
+
+function withdrawsAccess({ before, changed }: { readonly before: User; readonly changed: User }): boolean {
+  return (
+    changed.sessionsSince !== before.sessionsSince ||
+    changed.stolen === true ||
+    before.roles.some((role) => !changed.roles.includes(role))
+  );
 }
 
 function removed(user: User): User {

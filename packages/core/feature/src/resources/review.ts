@@ -39,7 +39,6 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
       ...(await listed(winner)),
       isInEffect: inReview !== "stops" || isDeletion || !(await store.isUnderReview(winner.name)),
       isObsolete: isDeletion || store.find(winner.name) === undefined,
-      stopsWithTheft: inReview === "stops",
       renew: (call) => store.confirm(winner, [], call),
       remove: isDeletion ? undefined : (call) => apply(store, { ...winner, content: null }, call),
     });

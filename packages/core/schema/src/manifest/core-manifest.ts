@@ -88,9 +88,6 @@ export const coreManifest = defineManifest({
           `reports that the credential ${name} of ${userName} is in use, and valid only until ${format.moment(expiresAt)}`,
         ),
     ),
-    "security.signatures.lapsed": meshEvent({ count: z.int(), message: z.string() }, ({ count }) =>
-      warning(`found ${count === 1 ? "a lapsed signature" : `${count} lapsed signatures`}`),
-    ),
     "security.root.replacing": meshEvent({ by: z.string(), fingerprint: z.string() }, ({ by }) =>
       warning(`began to replace the mesh's root certificate for ${by}: install the new one on your devices`),
     ),

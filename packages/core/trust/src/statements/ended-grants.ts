@@ -2,7 +2,7 @@ import type { NodeId, Resource } from "@pi-controller/schema";
 import type { SigningKey, StatementOf } from "./statements.ts";
 import { endingOf } from "./token-scope.ts";
 import type { Trust } from "./trust.ts";
-import { grantKeyOf, type TrustView } from "./view.ts";
+import { type Grant, grantKeyOf, type TrustView } from "./view.ts";
 
 export interface EndedGrantsComponents {
   readonly trust: Pick<Trust, "publish" | "sign" | "statement" | "view">;
@@ -10,7 +10,7 @@ export interface EndedGrantsComponents {
 }
 
 /**
- * Takes a deleted object's name out of all roles and token scopes, so that a later object of that name inherits nothing.
+ * Takes a deleted object's name out of all roles, token scopes and kept rights, so that a later object of that name inherits nothing.
  * It writes nothing if none of them has the name.
  *
  * @param resources those whose names refer to this kind of object
@@ -23,13 +23,16 @@ export async function endGrants(
   name: string,
   exceptUser?: string,
 ): Promise<void> {
-  const { apiTokens, contested = [], renamedGrants, users } = trust.view;
+  const { apiTokens, contested = [], keptSignatures = [], renamedGrants, users } = trust.view;
   const keptRoles = exceptUser === undefined ? [] : (users.get(exceptUser)?.roles ?? []);
-  const isKept = (grant: StatementOf<"api-token" | "role">): boolean =>
-    grant.kind === "role" ? keptRoles.includes(grant.name) : grant.user === exceptUser;
+  const isKept = (grant: Grant): boolean =>
+    grant.kind === "role"
+      ? keptRoles.includes(grant.name)
+      : (grant.kind === "api-token" ? grant.user : grant.author) === exceptUser;
   const current = [
     ...rolesWithLostRules(trust.view),
     ...[...apiTokens.values()].filter(({ revoked }) => !revoked),
+    ...keptSignatures,
   ];
   if (current.every((grant) => isKept(grant) || entriesOf(grant, resources, name).length === 0)) return;
   const own = trust.statement(`ended-grants/${nodeKey.node}`)?.statement;
@@ -59,12 +62,10 @@ function rolesWithLostRules({ contested = [], roles }: TrustView): StatementOf<"
   return [...all.values()];
 }
 
-function entriesOf(
-  grant: StatementOf<"api-token" | "role">,
-  resources: readonly Resource[],
-  name: string,
-): string[] {
-  return (grant.kind === "role" ? grant.rules : (grant.scope ?? []))
+function entriesOf(grant: Grant, resources: readonly Resource[], name: string): string[] {
+  const rules = grant.kind === "api-token" ? null : grant.rules;
+  const scope = grant.kind === "role" ? null : grant.scope;
+  return [...(rules ?? []), ...(scope ?? [])]
     .filter(({ names }) => names?.includes(name) === true)
     .flatMap((rule) => rule.resources.filter((each) => each === "*" || resources.includes(each)))
     .map((resource) => `${resource}/${name}`);

@@ -27,6 +27,7 @@ export function keptStatements(statements: readonly SignedStatement[]): SignedSt
  * regardless of arrival order. The higher version wins, except that:
  * - termination is permanent: a token revoked or a user deleted on one side of a partition does not come back because
  *   the other side has a higher version;
+ * - a credential that was revoked as stolen stays so;
  * - a revocation that covers more member versions wins, and of equal versions a theft over a retirement;
  * - the earliest logout of a token wins, so that its holder cannot undo one;
  * - a later root wins, and then a finished replacement.
@@ -54,7 +55,8 @@ function rank({ statement }: SignedStatement): number[] {
     return [statement.memberVersion, version, Number(statement.retired === undefined)];
   if (kind === "token-logout") return [-Date.parse(statement.endedAt)];
   if (kind === "root") return [statement.generation, Number(statement.isFinished), version];
-  return [Number(hasEnded(statement)), version, Number(isDeletedRole(statement))];
+  const isStolen = kind !== "user" && "stolen" in statement && statement.stolen === true;
+  return [Number(hasEnded(statement)), Number(isStolen), version, Number(isDeletedRole(statement))];
 }
 
 /** The envelope must have been verified, because this does not check signatures. */

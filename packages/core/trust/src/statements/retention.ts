@@ -21,7 +21,7 @@ interface OldCredential {
   readonly credential: Credential;
 }
 
-/** The short ids of the credentials that have signed a record on any node. */
+/** The short ids of the credentials, and of the lists of kept signatures, that a record on any node needs. */
 export function credentialsInUse(statements: Iterable<SignedStatement>): ReadonlySet<string> {
   return new Set(
     [...statements].flatMap(({ statement }) =>
@@ -33,7 +33,7 @@ export function credentialsInUse(statements: Iterable<SignedStatement>): Readonl
 /** @param inUse from `credentialsInUse` */
 export function isInUse(statement: Statement, inUse: ReadonlySet<string>): boolean {
   if (amendsToken(statement)) return inUse.has(statement.token);
-  if (statement.kind === "api-token") return inUse.has(statement.id);
+  if (statement.kind === "api-token" || statement.kind === "kept-signatures") return inUse.has(statement.id);
   return statement.kind === "client-certificate" && inUse.has(shortCredentialId(statement.fingerprint));
 }
 
@@ -64,9 +64,11 @@ export function forgettable(standing: Standing, before: Standing, nowMs: number)
     all.map(({ statement }) => (statement.kind === "member" ? statement.admittedBy.token : undefined)),
   );
   const old = all.filter(({ statement }) => isOld(withDates(statement, find), nowMs));
-  const kept = keptCredentials(oldCredentials(old, find), { before, inUse: credentialsInUse(all), nowMs });
+  const inUse = credentialsInUse(all);
+  const kept = keptCredentials(oldCredentials(old, find), { before, inUse, nowMs });
   const over = old.filter(({ key, statement }) => {
     if (statement.kind === "join-token") return !admitting.has(statement.id);
+    if (statement.kind === "kept-signatures") return !inUse.has(statement.id);
     return !kept.has(amendsToken(statement) ? `api-token/${statement.token}` : key);
   });
   return new Set(over.map(({ key }) => key));

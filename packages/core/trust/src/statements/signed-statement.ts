@@ -194,6 +194,9 @@ export function keyOf(statement: Statement): string {
       return `${statement.kind}/${statement.name}`;
     case "renamed-grant":
       return `${statement.kind}/${statement.user}/${statement.token}/${statement.name}`;
+    case "kept-signatures":
+      // Users sign their own lists, and must not be able to replace those of the authority.
+      return `${statement.kind}/${statement.rules === null ? statement.author : "authority"}/${statement.id}`;
     case "token-logout":
       return `${statement.kind}/${statement.token}`;
     case "dating":

@@ -81,6 +81,9 @@ export function whyNotSigned(signed: SignedStatement, foundation: Foundation): s
       // The authority may revoke a token, but cannot create one in a user's name.
       if (byAuthority && statement.revoked) return undefined;
       return whyNotOfUser(signed, statement.user, foundation);
+    case "kept-signatures":
+      if (statement.rules === null) return whyNotOfUser(signed, statement.author, foundation);
+      return byAuthority ? undefined : "it is not signed by the authority";
     case "token-logout":
       return whyNotOfToken(signed as Signed<"token-logout">, foundation);
   }

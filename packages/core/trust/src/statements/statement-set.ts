@@ -3,6 +3,7 @@ import { isByAuthority } from "./precedence.ts";
 import { type Resolution, resolve } from "./resolve.ts";
 import { forgettable, isOld } from "./retention.ts";
 import type { SignedStatement } from "./signed-statement.ts";
+import type { Statement } from "./statements.ts";
 
 /** The current statements among all that this node has received. Immutable. */
 export interface StatementSet {
@@ -179,11 +180,11 @@ class StatementCapacity {
 
   #accountsOf({ envelope, statement }: SignedStatement): readonly Account[] {
     if (isByAuthority(envelope)) return [this.#all];
-    if (statement.kind !== "api-token" && statement.kind !== "renamed-grant" && statement.kind !== "code-use")
-      return [this.#all, this.#others];
+    const user = userWhoAdds(statement);
+    if (user === undefined) return [this.#all, this.#others];
     // Counted apart, so that a user with many tokens can still log in, and old tokens leave room for new ones.
     const isKept = isOld(statement, this.#nowMs);
-    const owner = `${isKept ? "kept" : statement.kind} ${statement.user}`;
+    const owner = `${isKept ? "kept" : statement.kind} ${user}`;
     const factor = isKept ? KEPT_TOKENS_FACTOR : 1;
     const { maxTokensOfUser, maxTokenBytesOfUser } = this.#limits;
     const tokens =
@@ -192,6 +193,13 @@ class StatementCapacity {
     this.#tokensOf.set(owner, tokens);
     return [this.#all, this.#others, tokens];
   }
+}
+
+/** For the kinds of which a user can sign any number. */
+function userWhoAdds(statement: Statement): string | undefined {
+  const { kind } = statement;
+  if (kind === "kept-signatures") return statement.author;
+  return kind === "api-token" || kind === "renamed-grant" || kind === "code-use" ? statement.user : undefined;
 }
 
 function account(maxCount: number, maxBytes: number, tooMany: string): Account {

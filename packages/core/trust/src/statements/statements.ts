@@ -13,6 +13,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import { MESH_ID, TOKEN_ID } from "../crypto/tokens.ts";
+import { carriedSignaturesSchema, keptSignaturesFields } from "./kept-signatures-fields.ts";
 import { statementLineageSchema } from "./lineage.ts";
 import { theftFields } from "./theft-fields.ts";
 
@@ -211,16 +212,6 @@ export const userSchema = statement("user", {
   lineage,
 });
 
-/** Keeps a credential within the size limit of a statement. */
-export const MAX_CARRIED_SIGNATURES = 2_000;
-
-/** The signatures that were valid when a password was changed, and stay valid. */
-const carriedSignaturesSchema = z.object({
-  /** The version of the user's statement at that time; compare `sessionsSince`. */
-  userVersion: z.int().min(1),
-  hashes: z.array(bytes(16)).max(MAX_CARRIED_SIGNATURES),
-});
-
 export const credentialSchema = statement("credential", {
   user: userIdSchema,
   salt: bytes(16),
@@ -388,8 +379,8 @@ export function shortCredentialId(id: string): string {
 }
 
 /**
- * The API tokens and client certificates that have signed the records on one node. All nodes keep those after their expiry, also
- * while that node is off. It grants nothing.
+ * The API tokens, client certificates and lists of kept signatures that one node's records need. All nodes keep those after their
+ * expiry, also while that node is off. It grants nothing.
  */
 export const credentialUseSchema = statement("credential-use", {
   node: nodeIdSchema,
@@ -426,6 +417,7 @@ export const oidcProviderSchema = statement("oidc-provider", {
   /** How long a login lasts after its ID token was issued. */
   loginSeconds: z.int().min(1),
   revoked: z.boolean(),
+  stolen: z.literal(true).optional(),
 });
 
 export const statementSchema = z.discriminatedUnion("kind", [
@@ -453,6 +445,7 @@ export const statementSchema = z.discriminatedUnion("kind", [
   datingSchema,
   clientCertificateSchema,
   credentialUseSchema,
+  statement("kept-signatures", keptSignaturesFields),
   oidcProviderSchema,
 ]);
 export type Statement = z.infer<typeof statementSchema>;

@@ -93,6 +93,8 @@ export interface TrustView {
   readonly clientCertificates: ReadonlyMap<string, StatementOf<"client-certificate">>;
   /** Includes revoked ones. */
   readonly oidcProviders: ReadonlyMap<string, StatementOf<"oidc-provider">>;
+  /** Without the revoked lists, and without the grants that have ended. */
+  readonly keptSignatures?: readonly StatementOf<"kept-signatures">[];
   /** How many valid members a join token has admitted. */
   usesOf(joinToken: string): number;
   /** The labels of the join token that has admitted a member. Unlike those in the roster, they are signed. */
@@ -194,6 +196,7 @@ export function viewOf(
     tokensOfStolenNodes: idsOfStolenNodes(all("api-token"), resolution),
     clientCertificates: indexed(all("client-certificate"), "fingerprint", ({ user }) => users.has(user)),
     oidcProviders: indexed(all("oidc-provider"), "id"),
+    keptSignatures: listsInEffect(all("kept-signatures"), ended),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
     tokenLabelsOf: (node) => tokenThatAdmitted(members.get(node), joinTokens)?.labels ?? {},
   };
@@ -218,11 +221,27 @@ function indexed<S, Field extends keyof S>(
   return index;
 }
 
-/** Identifies a token, or one version of a role, so that an admin can grant a name again by saving the role. */
-export function grantKeyOf(grant: StatementOf<"api-token" | "role">): string {
+/** A statement whose rules can name objects. */
+export type Grant = StatementOf<"api-token" | "kept-signatures" | "role">;
+
+/** Identifies a token, a list, or one version of a role, so that an admin can grant a name again by saving the role. */
+export function grantKeyOf(grant: Grant): string {
   return grant.kind === "role"
     ? `role/${grant.name}/${grant.version}/${grant.issuedAt}`
-    : `api-token/${grant.id}`;
+    : `${grant.kind}/${grant.id}`;
+}
+
+function listsInEffect(
+  lists: readonly StatementOf<"kept-signatures">[],
+  ended: readonly StatementOf<"ended-grants">[],
+): StatementOf<"kept-signatures">[] {
+  return lists
+    .filter(({ revoked }) => !revoked)
+    .map((list) => ({
+      ...list,
+      rules: list.rules && withoutEnded(list.rules, list, ended),
+      scope: list.scope && withoutEnded(list.scope, list, ended),
+    }));
 }
 
 /** Also covers a role's lost edits, so that restoring one does not grant a new object that reuses a deleted name. */
@@ -244,7 +263,7 @@ function withoutEndedNames(merged: Merged, ended: readonly StatementOf<"ended-gr
 
 function withoutEnded(
   rules: Rule[],
-  grant: StatementOf<"api-token" | "role">,
+  grant: Grant,
   statements: readonly StatementOf<"ended-grants">[],
 ): Rule[] {
   const ended = new Set(statements.flatMap(({ grants }) => grants[grantKeyOf(grant)] ?? []));

@@ -56,6 +56,7 @@ function withdrawalIn(statement: Statement): readonly unknown[] | undefined {
     case "credential-use":
     case "dating":
     case "genesis":
+    case "kept-signatures":
     case "member":
     case "renamed-grant":
     case "root-report":

@@ -150,7 +150,6 @@ export class MemorySecurity implements SecurityUseCases {
 
   readonly intents: SecurityUseCases["intents"] = {
     sign: async ({ principal }, _credentials, digest) => `${principal.userName}/${digest}`,
-    signWithKey: ({ user }, digest) => `${user.name}/${digest}`,
     verify: async (text, digest) => {
       const [name = "", signed] = text.split("/");
       if (signed !== digest) throw new MeshError("UNAUTHENTICATED", "The signature is not valid");

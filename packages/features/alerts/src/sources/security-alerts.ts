@@ -78,8 +78,4 @@ export const SECURITY_ALERTS: Readonly<Record<string, Describe>> = {
       page: "security/certificates",
       subject: [node, field("message"), period(DAY_MS)],
     }),
-  "security.signatures.lapsed": ({ field }) =>
-    security("Some jobs, rules or settings need a new signature", field("message"), {
-      page: "security/signatures",
-    }),
 };

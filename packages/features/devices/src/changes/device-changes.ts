@@ -303,7 +303,6 @@ export class DeviceChanges implements Service {
         description,
         isInEffect,
         isObsolete: false,
-        stopsWith: ["user", "api-token", "node"],
       };
     });
   }

@@ -34,8 +34,6 @@ interface Change {
   readonly by: string;
   /** Must have the rights to the change's effects. Left out if the change was authorized before. */
   readonly requester?: Requester;
-  /** Makes the requester the author of an unchanged formula. */
-  readonly takesOver?: boolean | undefined;
 }
 
 interface Creation extends Change {
@@ -255,7 +253,7 @@ export class DeviceEditor {
   /** @returns undefined if the update changes nothing */
   async #planEdit(
     update: DeviceUpdate,
-    { requester, takesOver = false }: Change,
+    { requester }: Change,
     earlier: readonly DeviceRecord[],
   ): Promise<(Reconfiguration & { readonly needsRestart: boolean }) | undefined> {
     const [before, device] = this.#running.require(update.name);
@@ -265,7 +263,7 @@ export class DeviceEditor {
     this.#demand(requester, { before: placed, after, setsCount: setsCount(update) }, earlier);
     // Saving a failed thermostat again accepts a change of its sensor.
     const isFailedThermostat = settings.kind === "thermostat" && device.state.status === "failed";
-    const isTakeover = takesOver || needsNewAuthor(this.#components, before);
+    const isTakeover = needsNewAuthor(this.#components, before);
     const formerUnits = this.#formerUnitsOf(before);
     const isRetry = isFailedThermostat || isTakeover || formerUnits.length > 0;
     if (isRetry) this.#demand(requester, { after: placed }, earlier);

@@ -28,14 +28,13 @@ export async function signedChanges(
     const description = `${record.description}, pending until its nodes have applied it`;
     // Removing an accepted change would delete the whole rule. It can be cancelled instead.
     const remove = record.isInEffect ? undefined : record.remove;
-    const stopsWith = ["user", "api-token", "node"] as const;
-    const outer = { ...record, description, isInEffect, isObsolete: false, remove, stopsWith };
+    const outer = { ...record, description, isInEffect, isObsolete: false, remove };
     records.push(outer, ...(await innerRecords(components, change, outer)));
   }
   return records;
 }
 
-/** No node publishes the signatures inside a pending change yet, and a change of password has to carry them over. */
+/** No node publishes the signatures inside a pending change yet, and a withdrawal of access has to keep them. */
 async function innerRecords(
   { jobs, signatures }: Components,
   { rule }: Change,

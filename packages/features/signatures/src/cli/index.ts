@@ -15,16 +15,16 @@ export const cli: FeatureCli = {
       example: "--lapsed",
       rows: ({ items }) => items,
       columns: signatureColumns,
-      note: lapsedNote,
+      note: reviewNote,
     }),
     command(removeSignedRecord, { example: "5f1c0a9be27d4436a80c91de", plan: deletionText }),
-    ...removalCommands(),
+    ...removalCommands,
   ],
 };
 
-function lapsedNote({ items }: { readonly items: readonly SignatureView[] }): string | null {
+function reviewNote({ items }: { readonly items: readonly SignatureView[] }): string | null {
   const { length } = items.filter(({ problem }) => problem !== null);
   return length === 0
     ? null
-    : `${countRecords(length)} lapsed. To renew, run: pictl security signatures renew`;
+    : `Up for review: ${countRecords(length)}. To keep yours, run: pictl security signatures renew`;
 }

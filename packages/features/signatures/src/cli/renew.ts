@@ -27,7 +27,7 @@ const flags = {
 export const renewCommand: CustomCommand = {
   summary: "Renew the signatures of records, in your own name",
   description:
-    "Without ids, it lists every lapsed record, and asks before it renews them.\n" +
+    "Without ids, it lists every record that is up for review, and asks before it renews them.\n" +
     `It leaves out unverified records, which any node of the mesh could have forged.\n${RENEWAL_WARNING}`,
   usage: "[ID...]",
   flags,
@@ -49,7 +49,7 @@ export const renewCommand: CustomCommand = {
 };
 
 /**
- * Shows the lapsed records, and asks.
+ * Shows the records that are up for review, and asks.
  *
  * @returns undefined if the user declines
  * @throws UsageError if it needs an answer and there is no terminal

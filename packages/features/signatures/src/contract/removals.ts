@@ -1,31 +1,50 @@
-import { removalSchema } from "@pi-controller/access/contract";
 import { procedure } from "@pi-controller/procedures/contract";
+import { roleNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
+
+/** Programs for 0.4.0 send these to narrow the plan. */
+const NO_EFFECT = "Has no effect";
+
+const removalSchema = z.strictObject({
+  kind: z
+    .enum(["user", "user-change", "role", "api-token", "client-certificate", "oidc-provider", "node"])
+    .describe("What you want to remove, revoke or change"),
+  id: z
+    .string()
+    .regex(/^[\w.-]{1,70}$/, "must be an id, a fingerprint or the name of a role")
+    .describe("Its id, the certificate's fingerprint, or the role's name"),
+  stolen: z.boolean().optional().describe("A thief may have used this access"),
+  roles: z.array(roleNameSchema).max(32).optional().describe(NO_EFFECT),
+  ends: z
+    .array(z.enum(["session", "oidc", "api-token", "client-certificate", "roles"]))
+    .max(5)
+    .optional()
+    .describe(NO_EFFECT),
+  keeps: z.string().max(200).optional().describe(NO_EFFECT),
+  rules: z.string().max(65_536).optional().describe(NO_EFFECT),
+});
+export type Removal = z.infer<typeof removalSchema>;
 
 const dependentSchema = z.object({
   kind: z.string(),
   description: z.string(),
-  stops: z.boolean().describe("Whether it stops unless it is taken over. Otherwise only new nodes ignore it"),
-  isUnsigned: z
-    .literal(true)
-    .optional()
-    .describe("It needs no signature, so it goes on as before unless it stops"),
-  obstacle: z.string().nullable().describe("Why it cannot be taken over. Null if it can"),
+  stops: z.boolean().describe("Whether it may stop, because a theft puts it up for review"),
+  isUnsigned: z.literal(true).optional().describe("Never set"),
+  obstacle: z.string().nullable().describe("Always null"),
 });
-export type Dependent = z.infer<typeof dependentSchema>;
 
 const removalPlanSchema = z.object({
-  id: z.string().describe("Changes with what would be taken over. Pass it to the removal as planId"),
+  id: z.string().describe("Changes with the items"),
   items: z.array(dependentSchema),
-  unlisted: z.array(z.string()).describe("The errors that may have kept something off the list"),
+  unlisted: z.array(z.string()).describe("Always empty"),
 });
 export type RemovalPlan = z.infer<typeof removalPlanSchema>;
 
 export const planRemoval = procedure({
   name: "signatures.plan-removal",
-  summary: "List what depends on access that you want to withdraw",
+  summary: "List the records that were signed with access that you want to withdraw",
   description:
-    "The withdrawal makes all of it yours that has no obstacle, unless you say that the access was stolen. Lists only what you have the rights to take over, and the API tokens that you may see.",
+    "They stay in force, unless you say that the access was stolen. Lists only those that you have the rights to sign.",
   input: removalSchema,
   output: removalPlanSchema,
   right: "authenticated",
@@ -33,6 +52,3 @@ export const planRemoval = procedure({
   errors: ["NOT_FOUND"],
   http: { method: "GET", path: "/api/v2/removal-plans/{kind}/{id}" },
 });
-
-/** A takeover signs and stores each record, and may wait for other nodes. */
-export const TAKEOVER_TIMEOUT_MS = 180_000;

@@ -41,7 +41,7 @@ export const listSignatures = procedure({
   description: "Lists only the records that you have the rights to sign.",
   input: z.strictObject({
     user: userNameSchema.optional().describe("Only those that were signed by this current or removed user"),
-    lapsed: z.boolean().default(false).describe("Only those whose signature has lapsed"),
+    lapsed: z.boolean().default(false).describe("Only those that are up for review"),
   }),
   output: z.object({
     items: z.array(signatureViewSchema),

@@ -1,6 +1,5 @@
 // Texts that the peer, pictl and the web UI share.
 import type { SignatureProblem } from "@pi-controller/schema";
-import type { Dependent, RemovalPlan } from "./removals.ts";
 import type { SignatureView } from "./signatures.ts";
 
 const PEER_ID = /^12D3KooW\w{44}$/;
@@ -15,7 +14,7 @@ const problemLabels: Readonly<Record<SignatureProblem, string>> = {
   invalid: "invalid signature",
 };
 
-export const lapseReasons: Readonly<Record<SignatureProblem, string>> = {
+export const reviewReasons: Readonly<Record<SignatureProblem, string>> = {
   "node-removed": "It was signed on a node that is no longer in the mesh",
   "user-removed": "The user who signed it was disabled or removed",
   "right-lost": "The user who signed it no longer has the necessary rights",
@@ -28,7 +27,7 @@ export const lapseReasons: Readonly<Record<SignatureProblem, string>> = {
 export const RENEWAL_WARNING =
   "Records that were signed on a stolen node or with a stolen token may be the thief's. Renew only what you recognize.";
 
-/** A few words on why a record has lapsed, or "valid". */
+/** A few words on why a record is up for review, or "valid". */
 export function statusOf({ problem, verified }: SignatureView): string {
   if (problem === null) return "valid";
   return verified ? problemLabels[problem.code] : `${problemLabels[problem.code]}, unverified`;
@@ -43,42 +42,4 @@ export function nodeOf({ problem, signedOn }: SignatureView): string | null {
 
 export function countRecords(count: number): string {
   return `${count} ${count === 1 ? "record" : "records"}`;
-}
-
-export interface PlanSection {
-  readonly heading: string;
-  readonly lines: readonly string[];
-}
-
-/** Groups the dependents of a removal by what becomes of them. Empty groups are left out. */
-export function planSections({ items, unlisted }: RemovalPlan, takesOver: boolean): PlanSection[] {
-  const taken = items.filter(({ obstacle }) => takesOver && obstacle === null);
-  const left = items.filter((item) => !taken.includes(item));
-  const lineOf = ({ description, obstacle }: Dependent) =>
-    takesOver && obstacle !== null ? `${description} (not taken over: ${obstacle})` : description;
-  const isJob = ({ kind }: Dependent) => kind === "job";
-  return [
-    {
-      heading: "These jobs become yours, and keep running their commands",
-      lines: taken.filter(isJob).map(lineOf),
-    },
-    {
-      heading: "These become yours, and keep running",
-      lines: taken.filter((item) => !isJob(item)).map(lineOf),
-    },
-    { heading: "These stop", lines: left.filter(({ stops }) => stops).map(lineOf) },
-    {
-      heading: "These stay in effect, but new nodes ignore them until you renew their signatures",
-      lines: left.filter(({ stops, isUnsigned }) => !stops && !isUnsigned).map(lineOf),
-    },
-    {
-      heading: "These go on",
-      lines: left.filter(({ stops, isUnsigned }) => !stops && isUnsigned).map(lineOf),
-    },
-    { heading: "The list may be incomplete", lines: unlisted },
-  ].filter(({ lines }) => lines.length > 0);
-}
-
-export function canTakeOver({ items }: RemovalPlan): boolean {
-  return items.some(({ obstacle }) => obstacle === null);
 }

@@ -164,6 +164,7 @@ function isNeeded(node: NodeId, statement: Statement): boolean {
     case "ended-sessions":
     case "root-report":
     case "credential-use":
+    case "kept-signatures":
     case "client-certificate":
     case "oidc-provider":
       return false;

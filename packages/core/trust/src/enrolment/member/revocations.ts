@@ -44,8 +44,8 @@ export function revoker(components: EnrolmentComponents): Enrolment["revoke"] {
       events.emit("security.node.revoked", { node, data, correlationId: acting.correlationId });
     };
     await withAuthority(keyring, acting, password, async (authority) => {
-      // Outside the queue, so that a slow takeover does not delay the revocation of a stolen node.
-      if (trust.view.members.has(node)) await acting.beforeRemoval?.(authority.user);
+      // Outside the queue, so that it does not delay the revocation of a stolen node.
+      if (retired) await components.beforeRetirement?.(authority);
       await turns.run(() => revoke(authority));
     });
   };

@@ -77,6 +77,8 @@ export interface EnrolmentComponents {
   readonly enterNode: (node: NodeId, wish: NodeWish) => Promise<void>;
   /** Signs outstanding certificate requests. Omitted if certificates are not used. */
   readonly signCertificates?: ((authority: AuthorityKey) => Promise<void>) | undefined;
+  /** Keeps what was signed on nodes that have left, because their entries become void with their sponsor's. */
+  readonly beforeRetirement?: (authority: AuthorityKey) => Promise<void>;
   /** Runs `createTokenAuthority` for a new join token. Omitted if certificates are not used. */
   readonly certifyJoinToken?:
     | ((authority: AuthorityKey, token: ExpiringToken) => Promise<TokenAuthority | undefined>)

@@ -53,7 +53,7 @@ export function newUser(
 
 /**
  * Resets a forgotten password. The user gets new keys, which invalidates everything that the old ones signed and that
- * is not carried over. For an admin, the caller must also reseal the authority with `authorityStatement`.
+ * is not kept. For an admin, the caller must also reseal the authority with `authorityStatement`.
  *
  * @param user including any other changes, with the version and time of the statement being replaced
  */
@@ -86,8 +86,6 @@ async function withNewKeys(
 export interface CredentialComponents {
   readonly signer: StatementSigner;
   readonly hasher: Hasher;
-  /** Lists the hashes of the signatures that stay valid. It is called after the slow hashing of the password, so that it misses little. */
-  readonly hashesToCarry?: () => Promise<readonly string[]>;
 }
 
 /** The subject that a user's sealed seed is bound to. */
@@ -102,7 +100,7 @@ export function seedSubject(user: UserId): string {
  * @throws MeshError RESOURCE_EXHAUSTED when the password queue is full
  */
 export async function credentialOf(
-  { signer, hasher, hashesToCarry }: CredentialComponents,
+  { signer, hasher }: CredentialComponents,
   user: StatementOf<"user">,
   seed: Uint8Array,
   password: UserSecret,
@@ -110,7 +108,6 @@ export async function credentialOf(
   const salt = newSalt();
   const { cost } = hasher;
   const keys = typeof password === "string" ? await hasher.derive(password, salt, cost) : password;
-  const hashes = [...((await hashesToCarry?.()) ?? [])];
   const credential = {
     kind: "credential",
     user: user.id,
@@ -119,7 +116,6 @@ export async function credentialOf(
     verifier: toBase64Url(keys.verifier),
     sealedSeed: seal(keys.wrapKey, seed, seedSubject(user.id)),
     ...(typeof password === "string" ? {} : { invitedUntil: password.invitedUntil }),
-    ...(hashes.length === 0 ? {} : { carriedSignatures: { userVersion: user.version, hashes } }),
   } as const;
   return signer.sign(credential, [unsealedUser(user, seed)]);
 }

@@ -310,17 +310,6 @@ describe("a formula sensor whose author may no longer see an input", () => {
   });
 });
 
-it("keeps running a formula that was taken over before its author lost the right", async () => {
-  const home = await DeviceMesh.start({ x: NUMBER });
-  await home.mesh.call(createDevice, { name: "copy", node: home.id(), ...formula("x") }, { user: "kim" });
-  const kim = home.mesh.caller({ user: "kim" }).requester.userId ?? "";
-  for (const owned of (await home.feature().ownedBy?.(kim, home.mesh.caller())) ?? [])
-    await home.mesh.run(owned.takeOver(home.mesh.caller()));
-  home.userWithout(seeing("x"));
-  await home.run();
-  expect(readingOf(home, "copy")).toBe(10);
-});
-
 describe("the rights to a formula", () => {
   it.each(["tank * 1", "'tank'.wrong", "fallback(1, tank)", "absent + 1"])(
     "refuse %s alike if its author may not see the device",

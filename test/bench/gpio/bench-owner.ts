@@ -4,9 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { authorize } from "@pi-controller/access";
 import { manifests } from "@pi-controller/catalog/manifests";
+import { MemoryEdits } from "@pi-controller/feature/testing/memory-edits";
 import { openPinHardware, type PinHardware, type PinHardwareOptions } from "@pi-controller/hardware";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { AgreedSettings, createPinOwner, type PinOwner, StoredAtStart } from "@pi-controller/pins";
+import { signatures, testLimits } from "@pi-controller/pins/testing";
 import type { CallOrigin } from "@pi-controller/procedures";
 import { silentLogger, systemClock, systemRandom, unsyncedPageFile } from "@pi-controller/runtime";
 import { accessModelOf, type Board } from "@pi-controller/schema";
@@ -76,6 +78,10 @@ export async function benchOwner(
       events: { emit: () => {} },
       evidence,
       settings,
+      pinLimits: testLimits(
+        { ...common, documents: peer.documents, ownEdits: new MemoryEdits(), settings, signatures },
+        NODE,
+      ),
       knowsUser: () => undefined,
       machineTime: time,
       alarms: async () => [],

@@ -1,6 +1,7 @@
 import { manifests } from "@pi-controller/catalog/manifests";
 import { SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import type { Feature } from "@pi-controller/feature";
+import { MemoryEdits } from "@pi-controller/feature/testing/memory-edits";
 import { hardwareMonitor, openPinHardware, simulatedMachine } from "@pi-controller/hardware";
 import { AddressBook, type Network, openGater, type SelfReportSigner } from "@pi-controller/mesh";
 import { type PinMachine, type PinsFeature, pinsFeature } from "@pi-controller/pins";
@@ -117,7 +118,12 @@ export function composePeer<Machine extends MemberMachine>(
       security: (parts) => composeSecurity(machine, context, { ...common, ...identity, ...parts, network }),
       features(parts) {
         const pins = pinsFeature(
-          { ...parts.meshContext(manifests.pins), signatures },
+          {
+            ...parts.meshContext(manifests.pins),
+            signatures,
+            ownEdits: new MemoryEdits(),
+            confirm: async () => {},
+          },
           {
             board: board.detect,
             machine: board.pinMachine,

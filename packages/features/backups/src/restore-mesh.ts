@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { firstIntents } from "@pi-controller/access";
+import type { Founder } from "@pi-controller/feature/resources";
 import {
   type BackupPreview,
   type BackupPreviewRequest,
@@ -48,7 +49,7 @@ export interface RestoreMeshComponents {
   /** Validates the pin data, and has the restoring admin sign its settings. @returns undefined if the data is invalid */
   readonly preparePins: (
     content: MeshContent,
-    sign: (digest: string) => string,
+    founder: Founder,
   ) => Pick<PendingRestore, "reservations" | "settings"> | undefined;
   /** The state files in the data directory of the new member. */
   readonly state: BackupsState;
@@ -100,7 +101,8 @@ export async function restoreMesh(
       },
     );
     try {
-      const pins = preparePins(content, firstIntents({ ...mesh, nodeKey, nowMs }));
+      const sign = firstIntents({ ...mesh, nodeKey, nowMs });
+      const pins = preparePins(content, { node: nodeKey.node, nowMs, sign, userName });
       if (pins === undefined) throw badBackup("is damaged");
       const { envelope, token } = restoreToken(mesh.admin, nodeKey.node, nowMs);
       const source = { sha256: hash("sha256", request.backup), stolen: request.stolen === true };

@@ -4,6 +4,7 @@ import type { ConflictSource } from "@pi-controller/feature/conflicts";
 import type { MetricsCollector } from "@pi-controller/feature/metrics";
 import type { NewerCopy, OldCardPart } from "@pi-controller/feature/old-card";
 import type { ProblemSource } from "@pi-controller/feature/problems";
+import type { ResourceContext } from "@pi-controller/feature/resources";
 import {
   type HardwareEventType,
   type Machine,
@@ -16,6 +17,7 @@ import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
 import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
+import { PinLimits } from "./limits/pin-limits.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { KnownStops, type KnownStopsComponents } from "./mesh/known-stops.ts";
@@ -57,6 +59,7 @@ export interface PinsComponents
     >,
     Pick<AgreedSettingsComponents, "calls" | "signatures" | "signer" | "isMember" | "trust">,
     Pick<GpioUseCaseComponents, "procedures" | "nodes" | "now" | "clock" | "logger"> {
+  readonly resourceContext: ResourceContext;
   readonly machine: PinMachine;
   readonly network: GpioUseCaseComponents["network"] & MeshCatchUpComponents["network"];
   /** See `MeshContext.isCardChanged`. */
@@ -82,6 +85,7 @@ export interface MemberPins
   readonly oldCardPart: OldCardPart;
   readonly signedRecords: readonly SignedRecordSource[];
   readonly conflicts: ConflictSource;
+  readonly resources: ReturnType<PinLimits["feature"]>["resources"];
   /** Reads the stored reservations and settings, before the network can change the documents. */
   readonly storageServices: readonly Service[];
   /** Drives the valid reservations again, and makes the expired ones safe. */
@@ -106,6 +110,8 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   const others = () => nodes.all().filter((id) => id !== self);
   const stored = new StoredAtStart({ own, seal });
   const settings = agreedSettings(components, others);
+  const pinLimits = new PinLimits(components.resourceContext, () => settings.formerLimits());
+  const limits = pinLimits.feature();
   const check = stopCheck({ ...components, documents: documentSync, otherMembers: others });
   let service: OwnerService | undefined;
   let newerCopy: NewerCopy | undefined;
@@ -122,6 +128,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
           wasLost: () => documentSync.wasLost,
           mesh,
           settings,
+          pinLimits,
           otherNodes: () => others().map((id) => ({ node: id, document: documents.node(id) })),
           machineTime: machine.time,
           alarms: () => measureAlarms(machine),
@@ -142,7 +149,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   const shared = { ...components, settings, ...stopsOf(() => service) };
   const useCases = gpioUseCases({ ...shared, feed: pins.changes });
   return {
-    ...pinBackups({ ...components, settings, useCases }),
+    ...pinBackups({ ...components, pinLimits, settings, useCases }),
     useCases,
     reservationsNamed: useCases.find,
     own: pins,
@@ -151,8 +158,9 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     problems: {
       onRequest: async () => (await import("./problems.ts")).pinProblems({ ...shared, pins }),
     },
-    signedRecords: [settings.records],
-    conflicts: () => settings.records.conflicts(),
+    resources: limits.resources,
+    signedRecords: [asOneKind(settings.records, limits.signedRecords)],
+    conflicts: async () => (await limits.conflicts?.()) ?? [],
     oldCardPart: {
       name: "pins",
       collections: [reservationsCollection, stopsCollection],
@@ -173,17 +181,9 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       pinStatesProcedure({ clock, feed: pins.changes, owner: () => pins.owner() }),
       channelProcedure(() => pins.owner(), clock),
       ...pinProcedures(useCases),
+      ...(limits.procedures ?? []),
     ],
-    storageServices: [
-      {
-        name: "pins on disk",
-        async start() {
-          stored.read();
-          await settings.start();
-        },
-        stop: () => settings.stop(),
-      },
-    ],
+    storageServices: [onDisk(stored, settings), ...(limits.storageServices ?? [])],
     safetyServices: [pins],
     suspend: (reason) => pins.suspend(reason),
     countReserved: () => reservationsIn(own, self).filter(({ state }) => state === "granted").length,
@@ -196,6 +196,26 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     },
     alarmsBefore: async () => (await pins.stoppedFor()).map((kind) => ALARM_NAMES[kind]),
   };
+}
+
+function onDisk(stored: StoredAtStart, settings: AgreedSettings): Service {
+  return {
+    name: "pins on disk",
+    async start() {
+      stored.read();
+      await settings.start();
+    },
+    stop: () => settings.stop(),
+  };
+}
+
+/** Users know stops, quotas and the policy as one kind of signed record. */
+function asOneKind(
+  first: SignedRecordSource,
+  others: readonly SignedRecordSource[] = [],
+): SignedRecordSource {
+  const list = async () => (await Promise.all([first, ...others].map((source) => source.list()))).flat();
+  return { kind: first.kind, list };
 }
 
 /** After a boot, the owner may wait minutes for the network before it answers. */

@@ -1,4 +1,4 @@
-import type { Feature, MeshContext } from "@pi-controller/feature";
+import type { Feature, FeatureContext, MeshContext } from "@pi-controller/feature";
 import { Emitter } from "@pi-controller/runtime";
 import { userByName, wasLoginStolen, wasUserStolen } from "@pi-controller/trust";
 import { createPins, type MemberPins, type PinsComponents } from "./create-pins.ts";
@@ -21,7 +21,7 @@ export interface PinsFeature extends MemberPins, Pick<Feature, "healthChecks"> {
 
 /** This node's pins, and access to those of all other nodes. */
 export function pinsFeature(
-  context: MeshContext<typeof manifest> & Pick<PinsComponents, "signatures">,
+  context: MeshContext<typeof manifest> & Pick<FeatureContext, "confirm" | "ownEdits" | "signatures">,
   ports: PinsPorts,
 ): PinsFeature {
   const { bootEpoch, calls, events, membership, network, trust } = context;
@@ -30,6 +30,7 @@ export function pinsFeature(
     {
       ...context,
       ...ports,
+      resourceContext: context,
       procedures: calls,
       nodes: membership,
       events: {

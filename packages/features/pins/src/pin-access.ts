@@ -159,7 +159,7 @@ export function remotePins({
   };
 }
 
-/** Calls back when a node's reservations change, its emergency stops, or the mesh-wide settings, which include stops. */
+/** Calls back when a node's reservations change, its emergency stops, or the mesh-wide stops. */
 function observePins({ mesh }: Documents, node: ReadonlyDocument, listener: () => void): Subscriptions {
   const subscriptions = new Subscriptions();
   subscriptions.add(

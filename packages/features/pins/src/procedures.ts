@@ -62,12 +62,6 @@ export function pinProcedures(gpio: GpioUseCases): readonly Implementation[] {
     ),
     implement(contract.stopPins, ({ id, ...request }, context) => gpio.stop(id, request, context)),
     implement(contract.clearStop, ({ id, stops }, context) => gpio.clear(id, context, stops?.split(","))),
-    implement(contract.listPinQuotas, (_, context) => ({ items: [...gpio.quotas(context)] })),
-    implement(contract.getPinQuota, ({ namespace }, context) => gpio.quota(namespace, context)),
-    implement(contract.setPinQuota, (quota, context) => gpio.setQuota(quota, context)),
-    implement(contract.removePinQuota, ({ namespace }, context) => gpio.removeQuota(namespace, context)),
-    implement(contract.getPinPolicy, (_, context) => gpio.policy(context)),
-    implement(contract.setPinPolicy, (policy, context) => gpio.setPolicy(policy, context)),
   ];
 }
 

@@ -20,13 +20,7 @@ import type {
   Renewed,
   Transfer,
 } from "./contract/schemas/reservations.ts";
-import type {
-  GpioPolicy,
-  GpioQuota,
-  GpioQuotaView,
-  StopList,
-  StopRequest,
-} from "./contract/schemas/safety.ts";
+import type { StopList, StopRequest } from "./contract/schemas/safety.ts";
 import type { GpioBatch, GpioBatchResult, GpioWrite, I2cScan } from "./contract/schemas/writes.ts";
 import type { ChangeBatch } from "./owner/reporting/change-ring.ts";
 
@@ -63,12 +57,6 @@ export interface GpioUseCases {
   stop(node: NodeId | null, request: StopRequest, context: CallContext): Promise<StopList>;
   /** @param ids the stops to end; by default, the caller's own */
   clear(node: NodeId | null, context: CallContext, ids?: readonly string[]): Promise<StopList>;
-  quotas(context: CallContext): readonly GpioQuotaView[];
-  quota(namespace: string, context: CallContext): GpioQuotaView;
-  setQuota(quota: GpioQuota, context: CallContext): Promise<GpioQuotaView>;
-  removeQuota(namespace: string, context: CallContext): Promise<void>;
-  policy(context: CallContext): GpioPolicy;
-  setPolicy(policy: GpioPolicy, context: CallContext): Promise<GpioPolicy>;
   /** Polls for changes of this node's pins that match the query and that the caller may watch: see `watchPins`. */
   watch(query: ChangeQuery, context: CallContext): Promise<ChangeBatch>;
 }

@@ -199,7 +199,9 @@ export class EditLog implements Service {
     call.beginChange?.();
     const published = this.#document.all();
     const replaced = published.filter(({ edit }) =>
-      edits.some((each) => isSamePart(each, edit) && hasSeen(each, edit)),
+      edits.some(
+        (each) => isSamePart(each, edit) && (hasSeen(each, edit) || this.#unverified.includes(edit)),
+      ),
     );
     const { exists } = this.#options;
     const obsolete = exists ? published.filter(({ edit }) => !exists(edit.id)) : oldDeletions(published);

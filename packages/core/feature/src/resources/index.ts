@@ -1,4 +1,5 @@
 export type { Behaviour, Change, Formerly, ResourceContext, Saved, Stored } from "./behaviour.ts";
+export { type Founder, firstEdit } from "./first-edit.ts";
 export { historyOf, type Revision, undo } from "./history.ts";
 export { EditDatabase, type OwnEdits } from "./own-edits.ts";
 export { type SecretField, secretDigestOf } from "./secret-field.ts";

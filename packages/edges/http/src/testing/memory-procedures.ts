@@ -2,7 +2,7 @@ import { type SecurityProceduresComponents, securityProcedures } from "@pi-contr
 import { type NodeProceduresComponents, nodeProcedures } from "@pi-controller/nodes";
 import { MemoryNodes } from "@pi-controller/nodes/testing";
 import { type GpioUseCases, pinProcedures } from "@pi-controller/pins";
-import { MemoryGpio } from "@pi-controller/pins/testing";
+import { MemoryGpio, memoryLimits } from "@pi-controller/pins/testing";
 import {
   Dispatcher,
   type Implementation,
@@ -102,6 +102,7 @@ export function memoryProcedures({
         members: NO_MEMBERS,
       }),
       ...pinProcedures(gpio),
+      ...memoryLimits(),
     ]),
     implement(listThings, ({ size, large }) => ({
       items: [...things.values()].filter((each) => each.size >= (size ?? 0) && (!large || each.size > 10)),

@@ -117,7 +117,8 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
     recipients: [key.recipient],
     sign: (bytes) => nodeKey.sign(bytes),
   });
-  const pins = next.preparePins(content, firstIntents({ ...mesh, nodeKey, nowMs }));
+  const sign = firstIntents({ ...mesh, nodeKey, nowMs });
+  const pins = next.preparePins(content, { node: nodeKey.node, nowMs, sign, userName: admin.name });
   if (pins === undefined) throw new MeshError("DATA_LOSS", "A reservation or quota of this mesh is invalid");
   const { settings, ...parts } = wholeParts(
     { ...content.parts, nodes: content.nodes, settings: pins.settings },

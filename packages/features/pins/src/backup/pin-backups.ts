@@ -13,9 +13,9 @@ import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { stopsIn } from "../collections.ts";
 import { getPinPolicy, listPinQuotas, setPinPolicy, setPinQuota } from "../contract/index.ts";
+import type { PinLimits } from "../limits/pin-limits.ts";
 import type { PinOwnerComponents } from "../owner/components.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
-import { putFirstSettings } from "../settings/setting.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import {
   lastingReservations,
@@ -33,8 +33,9 @@ const POLICY = "(policy)";
 
 export interface PinBackupsComponents extends Pick<PinOwnerComponents, "knowsUser"> {
   readonly useCases: Pick<GpioUseCases, "reserve" | "stop" | "stops">;
-  readonly settings: Pick<AgreedSettings, "stops" | "verified">;
-  readonly documents: Pick<Documents, "mesh" | "node">;
+  readonly settings: Pick<AgreedSettings, "stops">;
+  readonly pinLimits: PinLimits;
+  readonly documents: Pick<Documents, "node">;
   readonly nodes: { all(): readonly NodeId[]; nameOf(node: NodeId): string };
   readonly network: { readonly self: NodeId };
 }
@@ -60,11 +61,14 @@ export interface PinBackups {
 }
 
 export function pinBackups(components: PinBackupsComponents): PinBackups {
-  const { documents, network, useCases } = components;
+  const { network, pinLimits, useCases } = components;
   return {
     backupParts: [settingsPart(components), reservationsPart(components), stopsPart(components)],
     handovers: async () => [(await import("./reservations-handover.ts")).reservationsHandover(components)],
-    restoreSettings: (signed) => putFirstSettings(documents.mesh, signed),
+    async restoreSettings(signed) {
+      for (const { log } of [pinLimits.quotaStore, pinLimits.policyStore])
+        for (const record of signed) await log.publish(record);
+    },
     async restoreReservation(saved, correlationId) {
       const { holder, ...terms } = parseInput(savedReservationSchema, saved, "reservation");
       const request = { ...terms, node: network.self, waitMs: 0, preempt: false };
@@ -85,12 +89,12 @@ export function pinBackups(components: PinBackupsComponents): PinBackups {
   };
 }
 
-function settingsPart({ settings }: PinBackupsComponents): BackupPart<SavedSettings> {
+function settingsPart({ pinLimits }: PinBackupsComponents): BackupPart<SavedSettings> {
   return {
     name: "settings",
     description: "Pin quotas and safety policy",
     schema: savedSettingsSchema,
-    save: () => settings.verified(),
+    save: () => pinLimits.verified(),
     compare: compareSettings,
   };
 }

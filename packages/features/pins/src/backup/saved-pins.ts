@@ -1,4 +1,5 @@
 import type { ReadonlyDocument } from "@pi-controller/document";
+import { type Founder, firstEdit } from "@pi-controller/feature/resources";
 import {
   DEVICE_HOLDER,
   emergencyStopSchema,
@@ -9,8 +10,8 @@ import {
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { reservationsCollection } from "../collections.ts";
+import { pinPolicy, pinQuotas } from "../contract/safety.ts";
 import { gpioPolicySchema, gpioQuotaSchema } from "../contract/schemas/safety.ts";
-import { firstSettings, type Setting } from "../settings/setting.ts";
 
 export const savedSettingsSchema = z.object({ quotas: z.array(gpioQuotaSchema), policy: gpioPolicySchema });
 export type SavedSettings = z.infer<typeof savedSettingsSchema>;
@@ -52,13 +53,17 @@ const savedPinsSchema = savedSettingsSchema.extend({ reservations: z.array(saved
 /**
  * Validates the pin data of a backup, and signs its quotas and policy for the mesh that is being founded from it.
  *
- * @param sign signs a digest as the admin who restores the mesh
  * @returns undefined if the data is invalid
  */
 export function preparePinRestore(
   backup: unknown,
-  sign: (digest: string) => string,
-): { readonly settings: Setting[]; readonly reservations: SavedReservation[] } | undefined {
+  founder: Founder,
+): { readonly settings: object[]; readonly reservations: SavedReservation[] } | undefined {
   const { data } = savedPinsSchema.safeParse(backup);
-  return data && { settings: [...firstSettings(data, sign)], reservations: data.reservations };
+  if (data === undefined) return undefined;
+  const quotas = data.quotas.map((quota) => firstEdit(pinQuotas, quota, founder));
+  return {
+    settings: [firstEdit(pinPolicy, data.policy, founder), ...quotas],
+    reservations: data.reservations,
+  };
 }

@@ -9,13 +9,14 @@ import { pinBackups } from "./pin-backups.ts";
 
 async function oneNode() {
   const mesh = new GpioMesh({});
-  const { documents, gpio, id, parts, procedures: calls, settings } = await mesh.begin(0);
+  const { documents, gpio, id, limits, parts, procedures: calls, settings } = await mesh.begin(0);
   const nodes = { all: () => [id], nameOf: () => "pi-a" };
   const { backupParts } = pinBackups({
     documents,
     knowsUser: () => undefined,
     network: parts.network,
     nodes,
+    pinLimits: limits,
     settings,
     useCases: gpio,
   });

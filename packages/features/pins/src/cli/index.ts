@@ -4,6 +4,7 @@ import type * as z from "zod";
 import {
   clearStop,
   clearStopOfAll,
+  getPinQuotaHistory,
   getReservation,
   listPinQuotas,
   listStops,
@@ -18,6 +19,7 @@ import {
   transferI2c,
   transferPin,
   transferSpi,
+  undoPinQuota,
   watchPins,
   writePin,
   writePins,
@@ -85,6 +87,8 @@ export const cli: FeatureCli = {
     command(setPinPolicy, { example: "--on-over-temperature stop" }),
     command(setPinQuota, { example: "garden --pins 4" }),
     command(removePinQuota, { name: "pins quotas delete" }),
+    command(getPinQuotaHistory, { example: "garden" }),
+    command(undoPinQuota, { example: "garden" }),
   ],
 };
 

@@ -1,12 +1,10 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import * as z from "zod";
 import { nodeFields } from "./definitions.ts";
 import {
   clearRequestSchema,
-  gpioPolicyBodySchema,
   gpioPolicySchema,
-  gpioQuotaBodySchema,
-  gpioQuotaListSchema,
   gpioQuotaSchema,
   gpioQuotaViewSchema,
   stopListSchema,
@@ -15,8 +13,6 @@ import {
 
 const stops = "/api/v2/pin-stops";
 const stopOfNode = "/api/v2/nodes/{id}/pin-stop";
-const quotas = "/api/v2/pin-quotas";
-const policy = "/api/v2/pin-policy";
 const clearing =
   "Ends the stops that you name in `stops`, or else your own. Outputs stay safe until the next write.";
 const UNNAMED = "the active stops are not yours or have different reasons, so you must name them";
@@ -104,80 +100,59 @@ export const clearStop = procedure({
   http: { method: "DELETE", path: stopOfNode },
 });
 
-export const listPinQuotas = procedure({
-  name: "pin-quotas.list",
-  summary: "List quotas of pins and devices, and their use",
-  input: z.strictObject({}),
-  output: gpioQuotaListSchema,
-  returns: "The quotas of all namespaces that have one",
-  right: { verb: "list", resource: "gpio-quotas", namespace: { any: true } },
-  errors: [],
-  http: { method: "GET", path: quotas },
-});
+const mayListQuotas = { verb: "list", resource: "gpio-quotas", namespace: { any: true } } as const;
 
-export const getPinQuota = procedure({
-  name: "pin-quotas.get",
-  summary: "Show the quota of a namespace, and its use",
-  input: gpioQuotaSchema.pick({ namespace: true }),
-  output: gpioQuotaViewSchema,
-  returns: "The quota and its usage",
-  right: listPinQuotas.right,
-  isRevised: true,
-  errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${quotas}/{namespace}` },
+/** Changes need a mesh-wide right, so that a user with all rights in a namespace cannot raise their own limit. */
+export const pinQuotas = defineResource({
+  kind: "pin-quotas",
+  noun: "pin quota",
+  limit: 1_000,
+  key: ["namespace"],
+  spec: gpioQuotaSchema,
+  shown: gpioQuotaViewSchema,
+  page: "pins/limits",
+  rights: {
+    list: mayListQuotas,
+    get: mayListQuotas,
+    save: { verb: "create", resource: "gpio-quotas" },
+    delete: { verb: "delete", resource: "gpio-quotas" },
+  },
+  names: { delete: "pin-quotas.remove" },
+  details: {
+    list: { summary: "List quotas of pins and devices, and their use" },
+    get: { summary: "Show the quota of a namespace, and its use" },
+    set: {
+      summary: "Set the quota of a namespace in the whole mesh",
+      description: "Fields that are left out are not limited. Existing reservations are kept.",
+      http: { body: gpioQuotaSchema.omit({ namespace: true }) },
+    },
+    delete: { summary: "Remove the quota of a namespace" },
+    history: { right: { ...mayListQuotas, namespace: { any: true, field: "namespace" } } },
+  },
 });
+export const {
+  list: listPinQuotas,
+  get: getPinQuota,
+  set: setPinQuota,
+  delete: removePinQuota,
+  history: getPinQuotaHistory,
+  undo: undoPinQuota,
+} = pinQuotas.procedures;
 
-/** Needs a mesh-wide right to quotas, so that a user with all rights in a namespace cannot raise their own limit. */
-export const setPinQuota = procedure({
-  name: "pin-quotas.set",
-  summary: "Set the quota of a namespace in the whole mesh",
-  description: "Fields that are left out are not limited. Existing reservations are kept.",
-  input: gpioQuotaSchema,
-  output: gpioQuotaViewSchema,
-  returns: "The quota and its usage",
-  right: { verb: "create", resource: "gpio-quotas" },
-  changes: "configuration",
-  isRevised: true,
-  errors: [],
-  http: { method: "PUT", path: `${quotas}/{namespace}`, body: gpioQuotaBodySchema },
+export const pinPolicy = defineResource({
+  kind: "pin-policy",
+  noun: "safety policy",
+  ...setting({ verb: "get", resource: "gpio-policy" }, { verb: "update", resource: "gpio-policy" }),
+  spec: gpioPolicySchema,
+  shown: gpioPolicySchema,
+  page: "pins/limits",
+  verbs: ["get", "set", "history", "undo"],
+  details: {
+    set: {
+      summary:
+        "Set the safety policy: what nodes do on under-voltage and overheating, and the power budget of a board",
+      description: "Fields that are left out get their default.",
+    },
+  },
 });
-
-export const removePinQuota = procedure({
-  name: "pin-quotas.remove",
-  summary: "Remove the quota of a namespace",
-  input: gpioQuotaSchema.pick({ namespace: true }),
-  output: z.null(),
-  returns: "The namespace has no quota",
-  right: { verb: "delete", resource: "gpio-quotas" },
-  changes: "configuration",
-  isRevised: true,
-  errors: ["NOT_FOUND"],
-  http: { method: "DELETE", path: `${quotas}/{namespace}` },
-});
-
-export const getPinPolicy = procedure({
-  name: "pin-policy.get",
-  summary: "Show the safety policy",
-  input: z.strictObject({}),
-  output: gpioPolicySchema,
-  returns: "The policy",
-  right: { verb: "get", resource: "gpio-policy" },
-  isRevised: true,
-  errors: [],
-  http: { method: "GET", path: policy },
-});
-
-export const setPinPolicy = procedure({
-  name: "pin-policy.set",
-  summary:
-    "Set the safety policy: what nodes do on under-voltage and overheating, and the power budget of a board",
-  description: "Fields that are left out get their default.",
-  input: gpioPolicyBodySchema,
-  output: gpioPolicySchema,
-  returns: "The new policy",
-  right: { verb: "update", resource: "gpio-policy" },
-  changes: "configuration",
-  isRevised: true,
-  errors: [],
-  http: { method: "PUT", path: policy },
-});
+export const { get: getPinPolicy, set: setPinPolicy } = pinPolicy.procedures;

@@ -4,7 +4,6 @@ import { isIdOf } from "../reservation-id.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { wantedChanges } from "./call-context.ts";
 import { DesiredValues } from "./desired-values.ts";
-import { limitSettings } from "./limit-settings.ts";
 import { nodeDescriptions } from "./node-descriptions.ts";
 import { ownerOf } from "./owner-of.ts";
 import { pinOwner } from "./owner-procedures.ts";
@@ -71,7 +70,6 @@ export function gpioUseCases(
     },
     ...nodeDescriptions(components),
     ...stopRequests(components),
-    ...limitSettings(components),
     watch: (query, { requester, signal }) =>
       pollFeed(feed, query, wantedChanges(query, requester), { clock, signal }),
   };

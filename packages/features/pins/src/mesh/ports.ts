@@ -17,7 +17,7 @@ export interface GpioUseCaseComponents {
   readonly feed: ChangeFeed;
   readonly network: Pick<Network, "self">;
   readonly documents: Pick<Documents, "mesh" | "node">;
-  /** The mesh-wide quotas and policy. */
+  /** The mesh-wide stops. */
   readonly settings: AgreedSettings;
   /** This node's active stops that are in no document yet. */
   readonly unpublishedStops?: () => readonly StandingStop[];

@@ -1,6 +1,14 @@
 import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
+import type { Procedures } from "@pi-controller/procedures";
 import { afterEach, describe, expect, it } from "vitest";
 import { reservationsCollection } from "../collections.ts";
+import {
+  getPinPolicy,
+  listPinQuotas,
+  removePinQuota,
+  setPinPolicy,
+  setPinQuota,
+} from "../contract/safety.ts";
 import { quotasCollection } from "../migrations/first-release-settings.ts";
 import { recordOf, refusalOf } from "../testing/exchange.fixture.ts";
 import { type GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
@@ -8,6 +16,9 @@ import { contextOf } from "../testing/test-users.ts";
 
 let mesh: GpioMesh;
 afterEach(() => mesh.dispose());
+
+const call: Procedures["call"] = (...request) => mesh.peer(0).procedures.call(...request);
+const quotasOf = async (user?: string) => (await mesh.finish(call(listPinQuotas, {}, contextOf(user)))).items;
 
 function requestOf(node: number, resource: string, given: object) {
   const request = { node: nodeIdOf(node), resource, mode: { kind: "output" } };
@@ -19,40 +30,41 @@ describe("quotas", () => {
     mesh = await startGpioMesh({ nodes: 2 });
     const { gpio } = mesh.peer(0);
     const set = (namespace: string, pins: number) =>
-      mesh.finish(gpio.setQuota({ namespace, pins }, contextOf()));
+      mesh.finish(call(setPinQuota, { namespace, pins }, contextOf()));
     expect(await set("plant", 2)).toMatchObject({ namespace: "plant", pins: 2, used: { pins: 0 } });
     const plant = { namespace: "plant", powerMilliwatts: 20 };
     await mesh.finish(gpio.reserve(requestOf(0, "GPIO5", plant), contextOf()));
     await mesh.finish(gpio.reserve(requestOf(1, "GPIO5", plant), contextOf()));
     await mesh.run(1_000);
-    expect(gpio.quotas(contextOf())[0]?.used).toMatchObject({ pins: 2, pwm: 0, powerMilliwatts: 40 });
+    expect((await quotasOf())[0]?.used).toMatchObject({ pins: 2, pwm: 0, powerMilliwatts: 40 });
     for (const node of [0, 1]) {
       const third = gpio.reserve(requestOf(node, "GPIO6", plant), contextOf());
       expect(await mesh.finish(refusalOf(third))).toContain("RESOURCE_EXHAUSTED");
     }
-    await mesh.finish(gpio.removeQuota("plant", contextOf()));
+    await mesh.finish(call(removePinQuota, { namespace: "plant" }, contextOf()));
     await mesh.run(1_000);
     await mesh.finish(gpio.reserve(requestOf(1, "GPIO6", plant), contextOf()));
-    expect(await mesh.finish(refusalOf(gpio.removeQuota("plant", contextOf())))).toContain("NOT_FOUND");
+    expect(await mesh.finish(refusalOf(call(removePinQuota, { namespace: "plant" }, contextOf())))).toContain(
+      "NOT_FOUND",
+    );
   });
 
   it("are visible per namespace, but cannot be set with namespace rights alone", async () => {
     mesh = await startGpioMesh({ nodes: 1 });
-    const { gpio } = mesh.peer(0);
     const set = (namespace: string, name: string) =>
-      mesh.finish(refusalOf(gpio.setQuota({ namespace, pins: 1 }, contextOf(name))));
+      mesh.finish(refusalOf(call(setPinQuota, { namespace, pins: 1 }, contextOf(name))));
     expect(await set("home", "ada")).toBe("done");
     expect(await set("plant", "ada")).toBe("done");
     // A user with all rights in the namespace must not raise their own limit.
     expect(await set("plant", "tom")).toContain("PERMISSION_DENIED");
     expect(await set("home", "tom")).toContain("PERMISSION_DENIED");
     expect(await set("plant", "mona")).toContain("PERMISSION_DENIED");
-    const namespaces = (name: string) => gpio.quotas(contextOf(name)).map(({ namespace }) => namespace);
-    expect(namespaces("ada")).toEqual(["home", "plant"]);
-    expect(namespaces("tom")).toEqual(["plant"]);
-    expect(() => namespaces("nemo")).toThrow("has no right");
+    const namespaces = async (name: string) => (await quotasOf(name)).map(({ namespace }) => namespace);
+    expect(await namespaces("ada")).toEqual(["home", "plant"]);
+    expect(await namespaces("tom")).toEqual(["plant"]);
+    await expect(namespaces("nemo")).rejects.toThrow("has no right");
     for (const namespace of ["home", "plant"]) {
-      const removal = refusalOf(gpio.removeQuota(namespace, contextOf("tom")));
+      const removal = refusalOf(call(removePinQuota, { namespace }, contextOf("tom")));
       expect(await mesh.finish(removal)).toContain("PERMISSION_DENIED");
     }
   });
@@ -65,7 +77,7 @@ describe("quotas", () => {
     await mesh.endOwner(1);
     const claimed = recordOf(nodeIdOf(0), { namespace: "home", resource: "GPIO9" });
     await mesh.finish(hostile.own.collection(reservationsCollection).put(claimed.id, claimed));
-    await mesh.finish(gpio.setQuota({ namespace: "home", pins: 1 }, contextOf()));
+    await mesh.finish(call(setPinQuota, { namespace: "home", pins: 1 }, contextOf()));
     await mesh.until(
       () =>
         documents.mesh.collection(quotasCollection).get("plant") !== undefined &&
@@ -77,15 +89,14 @@ describe("quotas", () => {
     ] as const) {
       await mesh.finish(gpio.reserve(requestOf(0, resource, { namespace }), contextOf()));
     }
-    expect(gpio.quotas(contextOf()).map(({ namespace }) => namespace)).toEqual(["home"]);
+    expect((await quotasOf()).map(({ namespace }) => namespace)).toEqual(["home"]);
   });
 });
 
 describe("the safety policy", () => {
   it("is the same on all nodes, and is inactive by default", async () => {
     mesh = await startGpioMesh({ nodes: 2 });
-    const { gpio } = mesh.peer(0);
-    const none = gpio.policy(contextOf());
+    const none = await call(getPinPolicy, {}, contextOf());
     expect(none).toEqual({
       onUnderVoltage: "nothing",
       onOverTemperature: "nothing",
@@ -93,13 +104,13 @@ describe("the safety policy", () => {
       boardMilliwatts: null,
     });
     const stops = { ...none, onUnderVoltage: "stop" } as const;
-    expect(await mesh.finish(gpio.setPolicy(stops, contextOf()))).toEqual(stops);
+    expect(await mesh.finish(call(setPinPolicy, stops, contextOf()))).toEqual(stops);
     await mesh.run(1_000);
-    expect(mesh.peer(1).gpio.policy(contextOf())).toEqual(stops);
-    expect(await mesh.finish(refusalOf(gpio.setPolicy(none, contextOf("mona"))))).toContain(
+    expect(mesh.peer(1).limits.policy()).toEqual(stops);
+    expect(await mesh.finish(refusalOf(call(setPinPolicy, none, contextOf("mona"))))).toContain(
       "PERMISSION_DENIED",
     );
-    expect(() => gpio.policy(contextOf("nemo"))).toThrow("has no right");
+    await expect(call(getPinPolicy, {}, contextOf("nemo"))).rejects.toThrow("has no right");
   });
 });
 

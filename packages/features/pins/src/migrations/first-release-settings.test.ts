@@ -2,7 +2,6 @@ import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { stopsCollection } from "../collections.ts";
 import type { GpioQuota } from "../contract/schemas/safety.ts";
-import { settingsCollection } from "../settings/setting.ts";
 import { author, codeOf, OwnerFixture } from "../testing/owner.fixture.ts";
 import { firstReleaseSettings, policyCollection, quotasCollection } from "./first-release-settings.ts";
 
@@ -48,29 +47,26 @@ describe("settings from the first release", () => {
   it("remain in effect after an upgrade, and can be changed", async () => {
     await updated();
     expect(machine.settings.stops()).toEqual([stop]);
-    expect(machine.settings.quotas()).toEqual([quota]);
-    expect(machine.settings.policy()).toEqual(policy);
+    expect(machine.limits.verified().quotas).toEqual([quota]);
+    expect(machine.limits.policy()).toEqual(policy);
     expect(await codeOf(machine.reserve({ resource: "GPIO17" }))).toBe("FAILED_PRECONDITION");
     await machine.finish(machine.settings.clearStops(author()));
     expect(await codeOf(machine.reserve({ resource: "GPIO17" }))).toBe("ok");
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("RESOURCE_EXHAUSTED");
-    // Signed along with the stop, for nodes that join later.
-    expect(legacy().collection(settingsCollection).get("quota/default")).toMatchObject({
-      version: 1,
-      value: quota,
-    });
     await machine.restart();
     expect(machine.settings.stops()).toEqual([]);
-    expect(machine.settings.quotas()).toEqual([quota]);
+    expect(machine.limits.verified().quotas).toEqual([quota]);
   });
 
   it("leave the mesh document once they are signed, so that no node imports a cleared stop", async () => {
     await updated();
     await machine.finish(machine.settings.clearStops(author()));
+    await machine.finish(machine.limits.quotaStore.save(quota, author()));
+    await machine.finish(machine.limits.policyStore.save(policy, author()));
     expect(firstReleaseSettings(legacy())).toEqual([]);
   });
 
-  it("are ignored if written after the upgrade, even across restarts", async () => {
+  it("are not accepted if written after the upgrade, even across restarts", async () => {
     await updated();
     await machine.finish(
       legacy().transact((transaction) => {
@@ -83,15 +79,16 @@ describe("settings from the first release", () => {
     await machine.settle();
     for (let start = 0; start < 2; start++) {
       expect(machine.settings.stops()).toEqual([stop]);
-      expect(machine.settings.quotas()).toEqual([quota]);
+      expect(machine.limits.verified().quotas).toEqual([quota]);
       await machine.restart();
     }
   });
 
-  it("are ignored by a node that never had them, such as one that joins later", async () => {
+  it("only restrict on a node that never had them, such as one that joins later", async () => {
     await machine.finish(legacy().collection(quotasCollection).put("plant", { namespace: "plant", pins: 0 }));
     await machine.settle();
     await machine.restart();
-    expect(machine.settings.quotas()).toEqual([]);
+    expect(machine.limits.verified().quotas).toEqual([]);
+    expect(machine.limits.quotaOf("plant")?.pins).toBe(0);
   });
 });

@@ -3,7 +3,7 @@ import { defineCollection, type ReadonlyDocument, type Transaction } from "@pi-c
 import type { Unsubscribe } from "@pi-controller/runtime";
 import { stopsCollection, stopsIn } from "../collections.ts";
 import { gpioPolicySchema, gpioQuotaSchema } from "../contract/schemas/safety.ts";
-import { POLICY, quotaKey, readSetting, type Setting, stopKey } from "../settings/setting.ts";
+import { readStop, type Setting, stopKey } from "../settings/setting.ts";
 
 /** By namespace. */
 export const quotasCollection = defineCollection({
@@ -28,11 +28,14 @@ export function firstReleaseSettings(mesh: ReadonlyDocument): readonly Setting[]
     ...quotas
       .all()
       .filter((quota) => quotas.get(quota.namespace) === quota)
-      .map((quota) => ({ id: quotaKey(quota.namespace), value: quota })),
-    ...(policy === undefined ? [] : [{ id: POLICY, value: policy }]),
+      .map((quota) => ({ id: `quota/${quota.namespace}`, value: quota })),
+    ...(policy === undefined ? [] : [{ id: "policy", value: policy }]),
   ];
-  const unsigned = { version: 0, signature: null, witness: null };
-  return values.map(({ id, value }) => ({ id, value: { ...value }, ...unsigned }));
+  return values.map(({ id, value }) => unsignedSetting(id, value));
+}
+
+export function unsignedSetting(id: string, value: object): Setting {
+  return { id, value: { ...value }, version: 0, signature: null, witness: null };
 }
 
 export function observeFirstRelease(mesh: ReadonlyDocument, listener: () => void): readonly Unsubscribe[] {
@@ -45,8 +48,6 @@ export function observeFirstRelease(mesh: ReadonlyDocument, listener: () => void
 
 /** Deletes the record that a signed setting replaces, so that no node can import a stop that has been cleared. */
 export function dropUnsigned(transaction: Transaction, setting: Setting): void {
-  const read = readSetting(setting);
-  if (read?.kind === "policy") transaction.delete(policyCollection, POLICY_KEY);
-  if (read?.kind === "quota") transaction.delete(quotasCollection, read.namespace);
-  if (read?.kind === "stop") transaction.delete(stopsCollection, read.stop.id);
+  const stop = readStop(setting);
+  if (stop !== undefined) transaction.delete(stopsCollection, stop.id);
 }

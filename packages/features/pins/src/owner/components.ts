@@ -5,6 +5,7 @@ import type { BootOverlay, ReservationRecord } from "@pi-controller/hardware/sch
 import type { UserEvidence } from "@pi-controller/procedures";
 import type { Clock, Logger, Random, Unsubscribe, UnsyncedPage } from "@pi-controller/runtime";
 import type { EventsOf, NodeId } from "@pi-controller/schema";
+import type { PinLimits } from "../limits/pin-limits.ts";
 import type { manifest } from "../manifest.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { Seal, StoredAtStart } from "./records/sealing.ts";
@@ -37,8 +38,9 @@ export interface PinOwnerComponents {
   readonly stored: StoredAtStart;
   /** Whether this node started without its documents. If so, it recovers its grants from other nodes' copies. */
   readonly wasLost: () => boolean;
-  /** Mesh-wide stops, quotas and policy. Read at startup unless already read. */
+  /** Mesh-wide stops. Read at startup unless already read. */
   readonly settings: AgreedSettings;
+  readonly pinLimits: Pick<PinLimits, "observePolicy" | "policy" | "powerBudget" | "quotaOf" | "settled">;
   /** Holds the deferred writes. */
   readonly mesh: WritableDocument;
   /** The other nodes' documents, for the tenants' usage there. */

@@ -265,7 +265,7 @@ export class OwnerService implements Service {
   /** Reads the stored stops, and sets one for an alarm of the board. @returns whether outputs are stopped */
   async #loadStops(snapshot: Leases | undefined): Promise<boolean> {
     const { settings, stops } = this.#parts;
-    await this.#withStartTimeout("Checking the mesh-wide settings", settings.settled());
+    await this.#checkSettings();
     settings.read();
     settings.resumeClearings(snapshot?.clearings ?? []);
     stops.open(snapshot?.stops ?? [], snapshot?.lastStopMs, snapshot?.withdrawnStops);
@@ -274,6 +274,14 @@ export class OwnerService implements Service {
       for (const kind of alarms ?? []) this.#emergency.onAlarm(kind, true);
     }
     return stops.current !== undefined;
+  }
+
+  async #checkSettings(): Promise<void> {
+    const { pinLimits, settings } = this.#parts;
+    await this.#withStartTimeout(
+      "Checking the mesh-wide settings",
+      Promise.all([settings.settled(), pinLimits.settled()]),
+    );
   }
 
   async #checkWithMesh(limits: CatchUpLimits, signal: AbortSignal): Promise<void> {
@@ -293,7 +301,7 @@ export class OwnerService implements Service {
         "No other node answered: restoring outputs without checking for a mesh-wide stop",
       );
     }
-    await this.#withStartTimeout("Checking the mesh-wide settings", settings.settled());
+    await this.#checkSettings();
     stops.look();
     stops.wasMissed = settings.lastReportedStopMs !== undefined && stops.current === undefined;
     if (stops.wasMissed)

@@ -1,6 +1,4 @@
-import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
-import { newWriter, nextLineage } from "@pi-controller/feature/lineage";
 import { signRecord } from "@pi-controller/feature/signing";
 import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { EmergencyStop } from "@pi-controller/hardware/schemas";
@@ -18,7 +16,6 @@ import {
   type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { type GpioPolicy, type GpioQuota, gpioPolicySchema } from "../contract/schemas/safety.ts";
 import {
   dropUnsigned,
   firstReleaseSettings,
@@ -26,20 +23,16 @@ import {
 } from "../migrations/first-release-settings.ts";
 import type { Seal } from "../owner/records/sealing.ts";
 import { EnforcedSettings } from "./enforced-settings.ts";
-import { lowerLimit, stricterPolicy, stricterQuota } from "./restrictions.ts";
 import {
-  type Change,
   type ClearedStops,
   clears,
   isCleared,
   maySet,
-  POLICY,
   plainStop,
   plainValue,
-  quotaKey,
-  type ReadSetting,
-  readSetting,
+  readStop,
   type Setting,
+  type StopSetting,
   settingDigest,
   settingsCollection,
   stopKey,
@@ -65,13 +58,19 @@ export interface AgreedSettingsComponents
   readonly random: Random;
 }
 
+/** A stop or its clearing, before it is signed. */
+interface Change {
+  readonly id: string;
+  readonly value: object | null;
+}
+
 /** The user who sets something, and signs it. */
-export type Author = Pick<CallContext, "ifMatch" | "requester" | "signIntent">;
+export type Author = Pick<CallContext, "requester" | "signIntent">;
 
 /**
- * The mesh-wide emergency stops, quotas and policy that this node enforces. Any member can write to the mesh document,
+ * The mesh-wide emergency stops that this node enforces. Any member can write to the mesh document,
  * so a user signs each setting, and this node keeps the latest version that it has verified. A setting that is deleted
- * or rolled back there is written again. A quota or policy that it cannot verify applies where it is stricter.
+ * or rolled back there is written again.
  */
 export class AgreedSettings implements Service {
   readonly name = "gpio settings";
@@ -83,16 +82,9 @@ export class AgreedSettings implements Service {
   readonly #changes: Emitter<void>;
   readonly #subscriptions = new Subscriptions();
   readonly #reconciler: Reconciler;
-  /** Separate from `#reconciler`, so that a stop never waits for its writes. */
-  readonly #conflictCheck: Reconciler;
-  readonly #defaultPolicy: GpioPolicy = Object.freeze(gpioPolicySchema.parse({}));
   readonly #early = new Set<Setting>();
   #lastReportedStopMs: number | undefined;
-  /** This run's id in lineages. */
-  #writer: string | undefined;
   #areOutputsSettled = false;
-  /** The unverified quotas and policy that observers know about. */
-  #restrictions: readonly ReadSetting[] = [];
 
   constructor(components: AgreedSettingsComponents, options: { readonly self: NodeId }) {
     this.#components = components;
@@ -101,10 +93,6 @@ export class AgreedSettings implements Service {
     this.#reconciler = new Reconciler(components, {
       pass: () => this.#check(),
       failureMessage: "Failed to check the mesh-wide settings",
-    });
-    this.#conflictCheck = new Reconciler(components, {
-      pass: () => this.records.lost.settleRepeated(),
-      failureMessage: "Failed to check the conflicts of the mesh-wide settings",
     });
     this.records = signedSettings({
       ...components,
@@ -136,10 +124,9 @@ export class AgreedSettings implements Service {
 
   async stop(): Promise<void> {
     this.#reconciler.stop();
-    this.#conflictCheck.stop();
     this.#subscriptions.end();
     await this.#retirement.stop();
-    await Promise.all([this.#reconciler.settled(), this.#conflictCheck.settled()]);
+    await this.#reconciler.settled();
   }
 
   /** Loads the settings from disk. Only the first call has an effect. */
@@ -162,9 +149,8 @@ export class AgreedSettings implements Service {
 
   /** The active mesh-wide stops. */
   stops(): readonly EmergencyStop[] {
-    return this.#all().flatMap((setting) =>
-      setting.kind === "stop" && setting.stop.clearedBy === undefined ? [plainStop(setting.stop)] : [],
-    );
+    const stops = this.#enforced.all().flatMap((setting) => readStop(setting) ?? []);
+    return stops.filter(({ clearedBy }) => clearedBy === undefined).map(plainStop);
   }
 
   /** Whether this stop, or a later one with its id, has been cleared. */
@@ -191,70 +177,17 @@ export class AgreedSettings implements Service {
     if (this.#enforced.releaseDeferred()) await this.#enforced.save();
   }
 
-  quotas(): readonly GpioQuota[] {
-    const namespaces = [...this.#all(), ...this.#unverifiedRestrictions()].flatMap((setting) =>
-      setting.kind === "quota" ? [setting.namespace] : [],
-    );
-    return [...new Set(namespaces)].flatMap((namespace) => this.quotaOf(namespace) ?? []);
-  }
-
-  quotaOf(namespace: string): GpioQuota | undefined {
-    const setting = this.#read(quotaKey(namespace));
-    const verified = setting?.kind === "quota" ? (setting.quota ?? undefined) : undefined;
-    const newer = this.#readUnverified(quotaKey(namespace));
-    return newer?.kind === "quota" && newer.quota !== null ? stricterQuota(verified, newer.quota) : verified;
-  }
-
-  /** Returns the defaults if no policy was set. */
-  policy(): GpioPolicy {
-    const verified = this.#verifiedPolicy();
-    const newer = this.#readUnverified(POLICY);
-    return newer?.kind === "policy" ? stricterPolicy(verified, newer.policy) : verified;
-  }
-
-  /** The quotas and policy without unverified restrictions, which must stay out of backups because a restore signs them. */
-  verified(): { quotas: GpioQuota[]; policy: GpioPolicy } {
-    const quotas = this.#all().flatMap((setting) => (setting.kind === "quota" ? (setting.quota ?? []) : []));
-    return { quotas, policy: this.#verifiedPolicy() };
-  }
-
-  #verifiedPolicy(): GpioPolicy {
-    const own = this.#read(POLICY);
-    return own?.kind === "policy" ? own.policy : this.#defaultPolicy;
-  }
-
-  /** The power budget in milliwatts for a board with this limit of its own. Null means no limit. */
-  powerBudget(boardLimit: number | null): number | null {
-    const newer = this.#readUnverified(POLICY);
-    const unverified = newer?.kind === "policy" ? (newer.policy.boardMilliwatts ?? boardLimit) : null;
-    return lowerLimit(this.policy().boardMilliwatts ?? boardLimit, unverified);
-  }
-
-  /**
-   * @throws MeshError PERMISSION_DENIED for a login that cannot sign, if there are other members; FAILED_PRECONDITION for a
-   *   stale revision; as `WritableDocument.transact`
-   */
-  async setQuota(namespace: string, quota: GpioQuota | null, author: Author): Promise<void> {
-    const id = quotaKey(namespace);
-    this.records.requireRevision(id, `The quota of ${namespace}`, author);
-    const before = this.quotaOf(namespace);
-    const isCautious = quota !== null && !isDeepStrictEqual(stricterQuota(before, quota), before);
-    await this.#publish(await this.#signAll([this.#edit(id, quota, { isCautious })], author));
-  }
-
-  /** @throws as `setQuota` */
-  async setPolicy(policy: GpioPolicy, author: Author): Promise<void> {
-    this.records.requireRevision(POLICY, "The safety policy", author);
-    const before = this.policy();
-    const isCautious = !isDeepStrictEqual(stricterPolicy(before, policy), before);
-    await this.#publish(await this.#signAll([this.#edit(POLICY, policy, { isCautious })], author));
+  /** The quotas and the policy that this node enforced before they were resources. */
+  formerLimits(): readonly Setting[] {
+    this.read();
+    return this.#enforced.formerLimits();
   }
 
   /**
    * Clears mesh-wide stops. On a full disk that takes effect at once, and is published later.
    *
    * @param stops may include those that a full disk has kept out of the documents
-   * @throws as `setQuota`
+   * @throws MeshError PERMISSION_DENIED for a login that cannot sign, if there are other members; as `WritableDocument.transact`
    */
   async clearStops(author: Author, stops: readonly EmergencyStop[] = this.stops()): Promise<ClearedStops> {
     const clearedBy = author.requester.userName;
@@ -317,10 +250,10 @@ export class AgreedSettings implements Service {
   async putStop(stop: EmergencyStop, author?: Author): Promise<void> {
     const id = stopKey(stop.id);
     const known = this.#enforced.get(id);
-    const read = known && readSetting(known);
+    const read = known && readStop(known);
     // The same stop: it is active, or was cleared while it was being forwarded here.
-    if (read?.kind === "stop" && read.stop.since === stop.since) {
-      if (author === undefined || read.stop.clearedBy === undefined) return;
+    if (read?.since === stop.since) {
+      if (author === undefined || read.clearedBy === undefined) return;
     }
     // Must also exceed the version that cleared the earlier stop, which this node may have missed or forgotten.
     const version = Math.max((known?.version ?? 0) + 2, versionOfStop(stop));
@@ -329,17 +262,6 @@ export class AgreedSettings implements Service {
     const signature = author && (await signRecord(author, digest).catch(() => null));
     const witness = witnessOf(this.#components.signer, this.#self, digest);
     await this.#publish([{ ...setting, signature: signature ?? null, witness }]);
-  }
-
-  /** @param options.isCautious it tightens a limit or adds a protection */
-  #edit(id: string, value: object | null, options: { readonly isCautious: boolean }): Change {
-    const version = this.records.newVersion(id, options);
-    this.#writer ??= newWriter(this.#components.random);
-    return {
-      id,
-      value,
-      edit: { version, lineage: nextLineage(this.#enforced.get(id), this.#writer, version) },
-    };
   }
 
   /** @returns a setting for each change, and then any others that the author signs on this occasion */
@@ -360,11 +282,11 @@ export class AgreedSettings implements Service {
     return settings;
   }
 
-  async #signed({ edit, id, value }: Change, nextVersion: number, author: Author): Promise<Setting> {
+  async #signed({ id, value }: Change, nextVersion: number, author: Author): Promise<Setting> {
     const known = this.#enforced.get(id)?.version ?? 0;
     // Must exceed the stop's own version, even if the local copy predates versioned stops.
     const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : nextVersion;
-    const setting = { id, value: plainValue(value), version, ...edit };
+    const setting = { id, value: plainValue(value), version };
     try {
       const signature = await signRecord(author, settingDigest(setting));
       return { ...setting, signature, witness: null };
@@ -384,10 +306,7 @@ export class AgreedSettings implements Service {
         dropUnsigned(transaction, setting);
       }
     });
-    for (const setting of settings) {
-      this.#listLoser(setting);
-      this.#enforced.take(setting);
-    }
+    for (const setting of settings) this.#enforced.take(setting);
     this.#changes.emit();
     await this.#enforced.save();
   }
@@ -403,7 +322,6 @@ export class AgreedSettings implements Service {
     await this.#storeEarly();
     await this.#restore();
     await this.records.reconcileSignatures();
-    if (this.records.lost.open().length > 0) this.#conflictCheck.trigger();
   }
 
   async #takeVerified(): Promise<void> {
@@ -412,9 +330,6 @@ export class AgreedSettings implements Service {
       if (this.records.unverifiedAt(setting.id) !== setting) continue;
       if (await this.#isGood(setting)) isChanged = this.#take(setting) || isChanged;
     }
-    const before = this.#restrictions;
-    this.#restrictions = this.#unverifiedRestrictions();
-    if (!isChanged && !isDeepStrictEqual(before, this.#restrictions)) this.#changes.emit();
     if (isChanged) {
       this.#changes.emit();
       await this.#enforced.save();
@@ -430,24 +345,13 @@ export class AgreedSettings implements Service {
 
   /** @returns whether the setting is new to this node */
   #take(setting: Setting): boolean {
-    const read = readSetting(setting);
-    const known = this.#read(setting.id);
+    const stop = readStop(setting);
     // A request with an idempotency key reuses the id of an earlier stop.
-    const isNewStop =
-      read?.kind === "stop" && (known?.kind !== "stop" || known.stop.since !== read.stop.since);
-    this.#listLoser(setting);
-    if (!isNewStop) return this.#enforced.take(setting);
-    this.#lastReportedStopMs = Math.max(this.#lastReportedStopMs ?? 0, Date.parse(read.stop.since));
-    const isDeferred = !this.#areOutputsSettled && read.stop.clearedBy !== undefined;
+    if (stop === undefined || this.#read(setting.id)?.since === stop.since)
+      return this.#enforced.take(setting);
+    this.#lastReportedStopMs = Math.max(this.#lastReportedStopMs ?? 0, Date.parse(stop.since));
+    const isDeferred = !this.#areOutputsSettled && stop.clearedBy !== undefined;
     return this.#enforced.take(setting, { isDeferred });
-  }
-
-  /** Lists this setting or the enforced one if it loses a conflict. It does not wait, because that would delay a stop. */
-  #listLoser(setting: Setting): void {
-    const known = this.#enforced.get(setting.id);
-    if (known === undefined || setting.lineage === undefined) return;
-    const [loser, winner] = this.#enforced.isNews(setting) ? [known, setting] : [setting, known];
-    void this.records.lost.addIfConcurrent(loser, winner);
   }
 
   /** Rewrites settings that were deleted from the mesh document or replaced by older versions. */
@@ -465,35 +369,15 @@ export class AgreedSettings implements Service {
   }
 
   async #isGood(setting: Setting): Promise<boolean> {
-    const read = readSetting(setting);
-    if (read === undefined || setting.version === 0) return false;
+    const stop = readStop(setting);
+    if (stop === undefined || setting.version === 0) return false;
     const digest = settingDigest(setting);
-    if (
-      read.kind === "stop" &&
-      read.stop.clearedBy === undefined &&
-      isWitnessed(this.#components, setting, digest)
-    )
-      return true;
+    if (stop.clearedBy === undefined && isWitnessed(this.#components, setting, digest)) return true;
     return (await this.records.problemOf(setting)) === undefined;
   }
 
-  #read(id: string): ReadSetting | undefined {
+  #read(id: string): StopSetting | undefined {
     const setting = this.#enforced.get(id);
-    return setting && readSetting(setting);
-  }
-
-  /** A setting without any signature was never meant for other nodes. */
-  #readUnverified(id: string): ReadSetting | undefined {
-    const setting = this.records.unverifiedAt(id);
-    return setting?.signature ? readSetting(setting) : undefined;
-  }
-
-  #unverifiedRestrictions(): readonly ReadSetting[] {
-    const settings = this.records.unverified().flatMap(({ id }) => this.#readUnverified(id) ?? []);
-    return settings.filter(({ kind }) => kind !== "stop");
-  }
-
-  #all(): readonly ReadSetting[] {
-    return this.#enforced.all().flatMap((setting) => readSetting(setting) ?? []);
+    return setting && readStop(setting);
   }
 }

@@ -1,13 +1,13 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { type Seal, SealedCollection } from "../owner/records/sealing.ts";
-import { isCleared, readSetting, type Setting, settingsCollection, winsTie } from "./setting.ts";
+import { isCleared, isStopKey, readStop, type Setting, settingsCollection, winsTie } from "./setting.ts";
 
 /** How many cleared stops are remembered after leaving the mesh document, since an old card image may revive one. */
 const MAX_CLEARED = 64;
 /** Marks that this node no longer accepts unsigned settings. */
 const MARK: Setting = { id: "signed", version: 0, value: null, signature: null, witness: null };
 
-/** The settings that a node enforces, stored in its own document. Only records with its MAC are trusted. */
+/** The mesh-wide stops that a node enforces, stored in its own document. Only records with its MAC are trusted. */
 export class EnforcedSettings {
   readonly #own: WritableDocument;
   readonly #sealed: SealedCollection<Setting>;
@@ -46,7 +46,12 @@ export class EnforcedSettings {
   }
 
   all(): readonly Setting[] {
-    return [...this.#settings.values()];
+    return [...this.#settings.values()].filter(({ id }) => isStopKey(id));
+  }
+
+  /** The quotas and the policy that this node enforced before they were resources. */
+  formerLimits(): readonly Setting[] {
+    return [...this.#settings.values()].filter(({ id }) => !isStopKey(id));
   }
 
   /** Whether a setting supersedes the current one. */
@@ -63,10 +68,7 @@ export class EnforcedSettings {
       const found = stored.get(setting.id);
       // A cleared stop is needed only to override an older version.
       if (found === undefined) return setting.version > 0 && !isCleared(setting.value);
-      // Concurrent edits can have one version, and the document may have kept the loser.
-      const hasWonTie =
-        setting.lineage !== undefined && found.version === setting.version && winsTie(setting, found);
-      return found.version < setting.version || hasWonTie;
+      return found.version < setting.version;
     });
   }
 
@@ -125,10 +127,8 @@ export class EnforcedSettings {
   /** Stops that were cleared, the oldest first. */
   cleared(): readonly Setting[] {
     const cleared = this.all().flatMap((setting) => {
-      const read = readSetting(setting);
-      return read?.kind === "stop" && read.stop.clearedBy !== undefined
-        ? [{ setting, since: read.stop.since }]
-        : [];
+      const stop = readStop(setting);
+      return stop?.clearedBy === undefined ? [] : [{ setting, since: stop.since }];
     });
     return cleared.toSorted((one, other) => (one.since < other.since ? -1 : 1)).map(({ setting }) => setting);
   }

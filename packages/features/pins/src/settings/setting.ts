@@ -1,16 +1,10 @@
 import { createHash } from "node:crypto";
-import { canonicalJson, defineCollection, type WritableDocument } from "@pi-controller/document";
+import { canonicalJson, defineCollection } from "@pi-controller/document";
 import { lineageField } from "@pi-controller/feature/lineage";
 import { type EmergencyStop, emergencyStopSchema } from "@pi-controller/hardware/schemas";
 import type { Requester } from "@pi-controller/procedures";
 import { type Access, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import {
-  type GpioPolicy,
-  type GpioQuota,
-  gpioPolicySchema,
-  gpioQuotaSchema,
-} from "../contract/schemas/safety.ts";
 
 /** Far above any legitimate version. */
 const MAX_VERSION = 2 ** 48;
@@ -20,15 +14,15 @@ const stopSettingSchema = emergencyStopSchema.extend({ clearedBy: z.string().max
 export type StopSetting = z.infer<typeof stopSettingSchema>;
 
 /**
- * A mesh-wide emergency stop, quota or policy, stored as `gpio-settings/<id>` in the mesh document. Any member can
+ * A mesh-wide emergency stop, stored as `gpio-settings/<id>` in the mesh document. Any member can
  * write there, so a setting is trusted only through its signatures.
  */
 export const settingSchema = z.object({
-  /** `stop/<id>`, `quota/<namespace>` or `policy`. */
+  /** `stop/<id>`. Up to 0.4.0, quotas and the policy had such records too. */
   id: z.string().max(128),
   /** The higher version wins. 0 marks a setting from before settings were signed. */
   version: z.int().min(0).max(MAX_VERSION),
-  /** A stop, a quota, or the policy, as it was signed; null for a quota that was removed. See `readSetting`. */
+  /** The stop, as it was signed. See `readStop`. */
   value: z.record(z.string(), z.unknown()).nullable(),
   /** The signed intent of the user who set it. */
   signature: z.string().max(8_192).nullable(),
@@ -45,43 +39,23 @@ export const settingsCollection = defineCollection({
   isEssential: true,
 });
 
-export const POLICY = "policy";
 export const stopKey = (id: string) => `stop/${id}`;
-export const quotaKey = (namespace: string) => `quota/${namespace}`;
+export const isStopKey = (id: string) => id.startsWith("stop/");
 
-/** A setting parsed from its key and value. An inconsistent one parses to undefined. */
-export type ReadSetting =
-  | { readonly kind: "stop"; readonly stop: StopSetting }
-  | { readonly kind: "quota"; readonly namespace: string; readonly quota: GpioQuota | null }
-  | { readonly kind: "policy"; readonly policy: GpioPolicy };
-
-export function readSetting({ id, value }: Pick<Setting, "id" | "value">): ReadSetting | undefined {
-  if (id === POLICY) {
-    const policy = gpioPolicySchema.safeParse(value);
-    return policy.success ? { kind: "policy", policy: policy.data } : undefined;
-  }
-  if (id.startsWith("quota/")) {
-    const namespace = id.slice("quota/".length);
-    const quota = gpioQuotaSchema.nullable().safeParse(value);
-    if (!quota.success || (quota.data !== null && quota.data.namespace !== namespace)) return undefined;
-    return { kind: "quota", namespace, quota: quota.data };
-  }
-  const stop = stopSettingSchema.safeParse(value);
-  return stop.success && id === stopKey(stop.data.id) ? { kind: "stop", stop: stop.data } : undefined;
+/** @returns undefined unless the record is a stop under its own key */
+export function readStop({ id, value }: Pick<Setting, "id" | "value">): StopSetting | undefined {
+  const stop = stopSettingSchema.safeParse(value).data;
+  return stop !== undefined && id === stopKey(stop.id) ? stop : undefined;
 }
 
-/** The right needed to change this setting. */
-export function accessTo(setting: ReadSetting): Access {
-  if (setting.kind === "policy") return { verb: "update", resource: "gpio-policy" };
-  if (setting.kind === "quota") {
-    return { verb: setting.quota === null ? "delete" : "create", resource: "gpio-quotas" };
-  }
-  return { verb: setting.stop.clearedBy === undefined ? "create" : "delete", resource: "gpio-stops" };
+/** The right needed to sign this stop or its clearing. */
+export function accessTo({ clearedBy }: StopSetting): Access {
+  return { verb: clearedBy === undefined ? "create" : "delete", resource: "gpio-stops" };
 }
 
 export function maySet(requester: Requester, setting: Setting): boolean {
-  const read = readSetting(setting);
-  return read !== undefined && requester.refusal(accessTo(read)) === undefined;
+  const stop = readStop(setting);
+  return stop !== undefined && requester.refusal(accessTo(stop)) === undefined;
 }
 
 /** The signed digest, which covers exactly this value and version. @returns SHA-256 as 64 hexadecimal digits */
@@ -105,35 +79,6 @@ export function plainValue(value: object | null): Setting["value"] {
   return JSON.parse(JSON.stringify(value)) as Setting["value"];
 }
 
-/**
- * The initial quotas and policy of a new mesh, such as one restored from a backup.
- *
- * @param sign signs an intent as a user who may set them
- */
-export function firstSettings(
-  { policy, quotas }: { readonly policy: GpioPolicy; readonly quotas: readonly GpioQuota[] },
-  sign: (digest: string) => string,
-): readonly Setting[] {
-  const values: readonly (readonly [string, object])[] = [
-    [POLICY, policy],
-    ...quotas.map((quota) => [quotaKey(quota.namespace), quota] as const),
-  ];
-  return values.map(([id, value]) => {
-    const setting = { id, version: 1, value: plainValue(value) };
-    return { ...setting, signature: sign(settingDigest(setting)), witness: null };
-  });
-}
-
-/** Publishes the initial settings, keeping any that a user has set since. */
-export async function putFirstSettings(mesh: WritableDocument, settings: readonly unknown[]): Promise<void> {
-  await mesh.transact((transaction) => {
-    for (const setting of settings.map((each) => settingSchema.parse(each))) {
-      if (transaction.get(settingsCollection, setting.id) !== undefined) continue;
-      transaction.put(settingsCollection, setting.id, setting);
-    }
-  });
-}
-
 export interface ClearedStops {
   readonly settings: readonly Setting[];
   /** False if a full disk has kept them out of the mesh document. */
@@ -150,14 +95,6 @@ export function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
 }
 
 /** @param known the setting under the stop's key */
-export function clears(known: ReadSetting | undefined, stop: EmergencyStop): boolean {
-  return known?.kind === "stop" && isCleared(known.stop) && versionOfStop(known.stop) >= versionOfStop(stop);
-}
-
-/** A setting before it is signed. */
-export interface Change {
-  readonly id: string;
-  readonly value: object | null;
-  /** Set for a user's edit of a quota or the policy. */
-  readonly edit?: Pick<Setting, "lineage" | "version">;
+export function clears(known: StopSetting | undefined, stop: EmergencyStop): boolean {
+  return known !== undefined && isCleared(known) && versionOfStop(known) >= versionOfStop(stop);
 }

@@ -2,6 +2,7 @@ import { createHmac } from "node:crypto";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
 import type { ProblemSource } from "@pi-controller/feature/problems";
+import { MemoryEdits } from "@pi-controller/feature/testing/memory-edits";
 import {
   type GuardConnection,
   openPinHardware,
@@ -23,6 +24,7 @@ import {
 } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { PinLimits } from "../limits/pin-limits.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
 import {
   clearedStopsProcedure,
@@ -38,6 +40,7 @@ import { pinProblems } from "../problems.ts";
 import { pinProcedures } from "../procedures.ts";
 import { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { GpioUseCases } from "../use-cases.ts";
+import { testLimits } from "./test-limits.ts";
 import { evidence, requesterOf, signatures, unchangingTrust } from "./test-users.ts";
 // The virtual clock does not wait for `import()`.
 import "../problems.ts";
@@ -52,6 +55,7 @@ export interface GpioPeer {
   readonly procedures: Procedures;
   readonly documents: Documents;
   readonly settings: AgreedSettings;
+  readonly limits: PinLimits;
   /** The simulated hardware on its header. */
   readonly simulation: PinSimulation;
   /** Its drivers, for faults that the simulation does not have. */
@@ -88,6 +92,7 @@ export interface GpioMeshOptions {
 
 interface Machine {
   readonly disk: SimulatedDisk;
+  readonly ownEdits: MemoryEdits;
   starts: number;
 }
 
@@ -132,6 +137,7 @@ export class GpioMesh {
     const id = nodeIdOf(index);
     const machine = this.#machines.get(id) ?? {
       disk: new SimulatedDisk({ clock: this.#clock, random: this.#random }),
+      ownEdits: new MemoryEdits(),
       starts: 0,
     };
     this.#machines.set(id, machine);
@@ -225,7 +231,7 @@ export class GpioMesh {
   }
 
   async #process(id: NodeId, machine: Machine): Promise<GpioPeer> {
-    const { disk, starts } = machine;
+    const { disk, ownEdits, starts } = machine;
     const logger = this.#logger;
     const random = this.#random;
     const process = this.hub.createPeer(id, { addressBook: new AddressBook(), logger });
@@ -266,6 +272,10 @@ export class GpioMesh {
       },
       { self: id },
     );
+    const limits = testLimits({ ...common, documents, ownEdits, settings, signatures }, id, () => [
+      ...this.#machines.keys(),
+    ]);
+    const { procedures: ofLimits = [], storageServices = [] } = limits.feature();
     const service = createPinOwner(
       {
         ...common,
@@ -276,6 +286,7 @@ export class GpioMesh {
         wasLost: () => documents.wasLost,
         mesh: documents.mesh,
         settings,
+        pinLimits: limits,
         otherNodes: () => others().map((node) => ({ node, document: documents.node(node) })),
         events: { emit },
         evidence,
@@ -326,6 +337,7 @@ export class GpioMesh {
       ...ownerProcedures(async () => owner),
       pinStatesProcedure({ clock, feed, owner: async () => owner }),
       ...pinProcedures(gpio),
+      ...ofLimits,
     ]);
     procedures.serve();
     const pins = {
@@ -340,9 +352,10 @@ export class GpioMesh {
       procedures,
       documents,
       settings,
+      limits,
       events,
       problems: { onRequest: async () => pinProblems({ ...components, pins: service }) },
-      services: [documents, settings, pins, service, network],
+      services: [documents, settings, ...storageServices, pins, service, network],
       parts: { clock, network, nodes, dispatcher: procedures, pins: service },
       get simulation() {
         if (hardware.simulation === null)

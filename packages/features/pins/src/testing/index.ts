@@ -6,4 +6,5 @@ export { exchangeFixture, OWNER } from "./exchange.fixture.ts";
 export { GpioMesh, type GpioMeshOptions, type GpioPeer, nodeIdOf, startGpioMesh } from "./gpio-mesh.ts";
 export * from "./gpio-samples.ts";
 export * from "./memory-gpio.ts";
+export { testLimits } from "./test-limits.ts";
 export { contextOf, evidence, requesterOf, rivals, signatures } from "./test-users.ts";

@@ -1,16 +1,20 @@
 import { isOffValue } from "@pi-controller/hardware/schemas";
-import type { CallContext, StreamReader } from "@pi-controller/procedures";
+import {
+  type CallContext,
+  type Implementation,
+  implement,
+  type StreamReader,
+} from "@pi-controller/procedures";
 import { sampleNodeId as nodeId } from "@pi-controller/runtime/testing";
 import { type Access, MeshError, type NodeId } from "@pi-controller/schema";
-import type {
-  GpioChange,
-  GpioPolicy,
-  GpioQuery,
-  GpioQuotaView,
-  GpioView,
-  ReservationRequest,
-  StopList,
-} from "../contract/index.ts";
+import type { GpioChange, GpioQuery, GpioView, ReservationRequest, StopList } from "../contract/index.ts";
+import {
+  getPinPolicy,
+  listPinQuotas,
+  removePinQuota,
+  setPinPolicy,
+  setPinQuota,
+} from "../contract/safety.ts";
 import type { GpioUseCases } from "../use-cases.ts";
 import { emergencyStop, gpioView, nodeGpio, policy, quotaView, TOKEN } from "./gpio-samples.ts";
 
@@ -26,8 +30,6 @@ export interface MemoryFollower extends StreamReader<GpioChange> {
  */
 export class MemoryGpio implements GpioUseCases {
   readonly #reservations = new Map<string, GpioView>();
-  readonly #quotas = new Map<string, GpioQuotaView>([["default", quotaView("default")]]);
-  #policy: GpioPolicy = policy;
   #stops: StopList = { mesh: [], nodes: [], unconfirmed: [], unprotected: [] };
   /** The mutating calls so far, with their contexts. */
   readonly changes: { readonly name: string; readonly context: CallContext; readonly input: unknown }[] = [];
@@ -173,38 +175,6 @@ export class MemoryGpio implements GpioUseCases {
     return this.#stops;
   }
 
-  quotas() {
-    return [...this.#quotas.values()];
-  }
-
-  quota(namespace: string) {
-    const quota = this.#quotas.get(namespace);
-    if (quota === undefined) throw new MeshError("NOT_FOUND", `${namespace} has no quota`);
-    return quota;
-  }
-
-  async setQuota(...[quota, context]: Parameters<GpioUseCases["setQuota"]>) {
-    this.#change("setQuota", context, quota);
-    const view = { ...quotaView(quota.namespace), ...quota };
-    this.#quotas.set(quota.namespace, view);
-    return view;
-  }
-
-  async removeQuota(namespace: string, context: CallContext) {
-    this.#change("removeQuota", context, { namespace });
-    if (!this.#quotas.delete(namespace)) throw new MeshError("NOT_FOUND", `${namespace} has no quota`);
-  }
-
-  policy() {
-    return this.#policy;
-  }
-
-  async setPolicy(...[given, context]: Parameters<GpioUseCases["setPolicy"]>) {
-    this.#change("setPolicy", context, given);
-    this.#policy = given;
-    return given;
-  }
-
   async watch() {
     return { cursor: "1", changes: [], coalesced: 0 };
   }
@@ -253,4 +223,24 @@ export class MemoryGpio implements GpioUseCases {
 function demand({ requester }: CallContext, access: Access): void {
   const reason = requester.refusal(access);
   if (reason !== undefined) throw new MeshError("PERMISSION_DENIED", reason);
+}
+
+/** Quotas and the policy for edge tests. The namespace `default` has a quota. */
+export function memoryLimits(): Implementation[] {
+  const quotas = new Map([["default", quotaView("default")]]);
+  let current = policy;
+  return [
+    implement(listPinQuotas, () => ({ items: [...quotas.values()] })),
+    implement(setPinQuota, (quota) => {
+      const view = { ...quotaView(quota.namespace), ...quota };
+      quotas.set(quota.namespace, view);
+      return view;
+    }),
+    implement(removePinQuota, ({ namespace }) => void quotas.delete(namespace)),
+    implement(getPinPolicy, () => current),
+    implement(setPinPolicy, (given) => {
+      current = given;
+      return given;
+    }),
+  ];
 }

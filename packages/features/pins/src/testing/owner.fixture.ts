@@ -4,21 +4,25 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents } from "@pi-controller/document";
 import { SimulatedDisk, SimulatedFile, SimulatedStore } from "@pi-controller/document/simulated";
+import type { UserSignatures } from "@pi-controller/feature";
+import { MemoryEdits } from "@pi-controller/feature/testing/memory-edits";
 import { openPinHardware, type PinHardware, type PinSimulation } from "@pi-controller/hardware";
 import { type ReservationRequest, reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import { AddressBook } from "@pi-controller/mesh";
 import { SimulatedNetwork, simulatedSigner } from "@pi-controller/mesh/simulated";
-import type { CallOrigin, Requester } from "@pi-controller/procedures";
+import type { CallContext, CallOrigin, Requester } from "@pi-controller/procedures";
 import { type Logger, seededRandom, sleep } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type Access, type Board, MeshError } from "@pi-controller/schema";
+import type { PinLimits } from "../limits/pin-limits.ts";
 import type { CardCheck, PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";
 import type { OwnedReservation } from "../owner/pin-owner.ts";
 import { type Seal, StoredAtStart } from "../owner/records/sealing.ts";
-import { AgreedSettings, type Author } from "../settings/agreed-settings.ts";
-import { unchangingTrust } from "./test-users.ts";
+import { AgreedSettings } from "../settings/agreed-settings.ts";
+import { testLimits } from "./test-limits.ts";
+import { contextOf, unchangingTrust } from "./test-users.ts";
 import { Wire } from "./wire.fixture.ts";
 
 export const NODE = "node-owner-0000";
@@ -72,8 +76,8 @@ export function user(userName: string, refuses: (access: Access) => boolean = ()
 }
 
 /** A user who signs mesh-wide settings. */
-export function author(userName = "ada"): Author {
-  return { requester: user(userName), signIntent: async (digest) => `${userName}/${digest}` };
+export function author(userName = "ada"): CallContext {
+  return contextOf(userName, { requester: user(userName) });
 }
 
 let asked = 0;
@@ -101,6 +105,8 @@ export class OwnerFixture {
   service!: OwnerService;
   documents!: Documents;
   settings!: AgreedSettings;
+  limits!: PinLimits;
+  readonly ownEdits = new MemoryEdits();
   trustedNow = () => this.clock.now();
   verifyIntent: PinOwnerComponents["evidence"]["verifyIntent"] = async () => {
     throw new MeshError("UNAUTHENTICATED", "Nobody has signed it");
@@ -122,6 +128,14 @@ export class OwnerFixture {
   readonly #folder = mkdtempSync(join(tmpdir(), "pin-owner-"));
   readonly #hub: SimulatedNetwork;
   readonly #random = seededRandom(1);
+  /** A fake signature is the signer's name followed by the digest. */
+  readonly #signatures: UserSignatures = {
+    wasAccepted: async () => false,
+    problemOf: async ({ digest, signature }) => {
+      if (this.settingCheckMs > 0) await sleep(this.clock, this.settingCheckMs);
+      return signature.split("/")[1] === digest ? undefined : "invalid";
+    },
+  };
   #interfere: Wire["interfere"] = () => undefined;
   #boot = 1;
   #bootedAtMs = 0;
@@ -188,14 +202,7 @@ export class OwnerFixture {
         mesh: wire.document(this.documents.mesh),
         own,
         seal: testSeal,
-        // A fake signature is the signer's name followed by the digest.
-        signatures: {
-          wasAccepted: async () => false,
-          problemOf: async ({ digest, signature }) => {
-            if (this.settingCheckMs > 0) await sleep(this.clock, this.settingCheckMs);
-            return signature.split("/")[1] === digest ? undefined : "invalid";
-          },
-        },
+        signatures: this.#signatures,
         trust: unchangingTrust,
         calls: { call: () => Promise.reject(new Error("This fixture has no procedures")) },
         signer: simulatedSigner(NODE),
@@ -208,6 +215,13 @@ export class OwnerFixture {
       { self: NODE },
     );
     await this.finish(this.settings.start());
+    const documents = { mesh: wire.document(this.documents.mesh), node: () => this.documents.own };
+    const { clock, ownEdits, settings } = this;
+    this.limits = testLimits(
+      { clock, documents, logger, ownEdits, random: this.#random, settings, signatures: this.#signatures },
+      NODE,
+    );
+    for (const { log } of [this.limits.quotaStore, this.limits.policyStore]) await this.finish(log.start());
     await this.finish(this.whileStarting());
     this.service = createPinOwner(
       {
@@ -218,6 +232,7 @@ export class OwnerFixture {
         wasLost: () => this.documents.wasLost,
         mesh: wire.document(this.documents.mesh),
         settings: this.settings,
+        pinLimits: this.limits,
         otherNodes: () => this.otherNodes(),
         events: {
           emit: (type, data) => {
@@ -250,6 +265,7 @@ export class OwnerFixture {
   async end(options: Parameters<OwnerService["stop"]>[0] = {}): Promise<void> {
     await this.finish(this.service.stop(options));
     await this.finish(this.settings.stop());
+    for (const { log } of [this.limits.quotaStore, this.limits.policyStore]) await this.finish(log.stop());
     await this.#takeLinesBack();
     await this.finish(this.documents.stop());
     this.#hub.kill(NODE);

@@ -54,5 +54,6 @@ export const serviceOfferCommands: readonly CommandEntry[] = [
       state === "working" ? [] : ["The offer is saved, but does not work yet. The clusters keep trying."],
   }),
   command(deleteServiceOffer, { example: "home default mqtt edge", emptyText: "The offer was withdrawn." }),
-  command([getServiceOfferHistory, undoServiceOffer], { example: "home default mqtt edge" }),
+  command(getServiceOfferHistory, { example: "home default mqtt edge" }),
+  command(undoServiceOffer, { example: "home default mqtt edge" }),
 ];

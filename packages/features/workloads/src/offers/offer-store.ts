@@ -58,6 +58,8 @@ export class OfferStore {
       isGone: ({ spec: { cluster, sides, to } }) =>
         sides === undefined || uidOf(cluster) !== sides.source.uid || uidOf(to) !== sides.target.uid,
       displayNameOf: (key) => key.replace(/^(.*?)\/(.*)\/(.*)$/, "of $2 of cluster $1 in cluster $3"),
+      describe: ({ cluster, namespace, service, to }) =>
+        `Offer of the Service ${namespace}/${service} of cluster ${cluster} in cluster ${to}`,
       recordKind: "service-offer",
       backup: { description: "Services that clusters offer each other" },
       formerly: formerOffers,

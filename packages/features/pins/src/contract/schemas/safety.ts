@@ -2,7 +2,7 @@ import { emergencyStopSchema, reservationIdSchema } from "@pi-controller/hardwar
 import { namespaceSchema, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
-/** A namespace's limits over the whole mesh, stored as `gpio-quotas/<namespace>`. A missing field means no limit. */
+/** A namespace's limits over the whole mesh. A missing field means no limit. */
 export const gpioQuotaSchema = z.strictObject({
   namespace: namespaceSchema.describe("The namespace that the quota applies to"),
   pins: z.int().min(0).max(100_000).optional().describe("Maximum number of pins"),
@@ -18,7 +18,7 @@ export const gpioQuotaSchema = z.strictObject({
 });
 export type GpioQuota = z.infer<typeof gpioQuotaSchema>;
 
-/** The safety policy that all nodes apply automatically, stored as `gpio-policy/mesh`. */
+/** The safety policy that all nodes apply automatically. */
 export const gpioPolicySchema = z.strictObject({
   onUnderVoltage: z
     .enum(["nothing", "stop"])
@@ -98,9 +98,3 @@ export const gpioQuotaViewSchema = z.object({
   }),
 });
 export type GpioQuotaView = z.infer<typeof gpioQuotaViewSchema>;
-
-export const gpioQuotaListSchema = z.object({ items: z.array(gpioQuotaViewSchema) });
-
-export const gpioQuotaBodySchema = gpioQuotaSchema.omit({ namespace: true });
-
-export const gpioPolicyBodySchema = gpioPolicySchema;

@@ -99,7 +99,7 @@ describe("changing a pin's mode", () => {
     const first = await reserve({ resource: "GPIO18", mode: hardware });
     const second = await reserve({ resource: "GPIO12" });
     expect(await codeOf(setMode(second, hardware))).toBe("ALREADY_EXISTS");
-    await machine.finish(machine.settings.setQuota("default", { namespace: "default", pwm: 1 }, author()));
+    await machine.finish(machine.limits.quotaStore.save({ namespace: "default", pwm: 1 }, author()));
     expect(await codeOf(setMode(second, SERVO))).toBe("RESOURCE_EXHAUSTED");
     await machine.release(second);
     await reserve({ resource: "GPIO12", mode: hardware, waitMs: 60_000 });

@@ -9,11 +9,11 @@ import type { PinOwnerComponents } from "../components.ts";
  * lists are counted.
  */
 export function tenantLimits(
-  components: Pick<PinOwnerComponents, "hardware" | "otherNodes" | "settings">,
+  components: Pick<PinOwnerComponents, "hardware" | "otherNodes" | "pinLimits">,
 ): Limits {
-  const { hardware, otherNodes, settings } = components;
+  const { hardware, otherNodes, pinLimits } = components;
   return {
-    quotaOf: (namespace) => settings.quotaOf(namespace),
+    quotaOf: (namespace) => pinLimits.quotaOf(namespace),
     usedElsewhere: (namespace) => {
       let used = noUsage;
       for (const { node, document } of otherNodes()) {
@@ -22,7 +22,7 @@ export function tenantLimits(
       return used;
     },
     get boardMilliwatts() {
-      return settings.powerBudget(hardware.header.limits.boardMilliwatts);
+      return pinLimits.powerBudget(hardware.header.limits.boardMilliwatts);
     },
   };
 }

@@ -133,12 +133,12 @@ describe("granting a pin", () => {
 
   it("enforces tenant quotas and the board's power budget", async () => {
     const quota: GpioQuota = { namespace: "default", pins: 1 };
-    await machine.finish(machine.settings.setQuota("default", quota, author()));
+    await machine.finish(machine.limits.quotaStore.save(quota, author()));
     await machine.reserve({ resource: "GPIO18" });
     expect(await codeOf(machine.reserve({ resource: "GPIO17" }))).toBe("RESOURCE_EXHAUSTED");
     expect(await codeOf(machine.reserve({ resource: "GPIO17", namespace: "garden" }))).toBe("ok");
     const policy = { onUnderVoltage: "nothing", onOverTemperature: "nothing", clear: "by-hand" } as const;
-    await machine.finish(machine.settings.setPolicy({ ...policy, boardMilliwatts: 100 }, author()));
+    await machine.finish(machine.limits.policyStore.save({ ...policy, boardMilliwatts: 100 }, author()));
     const hungry = { namespace: "garden", powerMilliwatts: 60 };
     expect(await codeOf(machine.reserve({ resource: "GPIO22", ...hungry }))).toBe("ok");
     expect(await codeOf(machine.reserve({ resource: "GPIO23", ...hungry }))).toBe("RESOURCE_EXHAUSTED");
@@ -149,7 +149,7 @@ describe("granting a pin", () => {
     // Simulates an identical grant on another node.
     machine.otherNodes = () => [{ node: NODE, document: machine.documents.own }];
     const quota: GpioQuota = { namespace: "default", pins: 2 };
-    await machine.finish(machine.settings.setQuota("default", quota, author()));
+    await machine.finish(machine.limits.quotaStore.save(quota, author()));
     expect(record.namespace).toBe("default");
     expect(await codeOf(machine.reserve({ resource: "GPIO17" }))).toBe("RESOURCE_EXHAUSTED");
   });

@@ -16,7 +16,7 @@ describe("emergency stops", () => {
   const setPolicy = (policy: Partial<GpioPolicy>) => {
     const defaults = { onUnderVoltage: "nothing", onOverTemperature: "nothing", clear: "by-hand" } as const;
     const record = { ...defaults, boardMilliwatts: null, ...policy };
-    return machine.finish(machine.settings.setPolicy(record, author()));
+    return machine.finish(machine.limits.policyStore.save(record, author()));
   };
 
   it.each(["low", "high", "input"] as const)(

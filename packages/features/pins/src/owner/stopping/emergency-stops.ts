@@ -46,7 +46,7 @@ export class EmergencyStops {
 
   /** Whether the policy lets any alarm stop outputs. */
   get heedsAlarms(): boolean {
-    const { onOverTemperature, onUnderVoltage } = this.#parts.settings.policy();
+    const { onOverTemperature, onUnderVoltage } = this.#parts.pinLimits.policy();
     return onOverTemperature === "stop" || onUnderVoltage === "stop";
   }
 
@@ -57,13 +57,15 @@ export class EmergencyStops {
 
   /** Follows the stops and policy in the documents until the subscriptions end. */
   start(subscriptions: Subscriptions): void {
-    const { own, settings, stops, onError, onUnfinished } = this.#parts;
+    const { own, pinLimits, settings, stops, onError, onUnfinished } = this.#parts;
+    const heedAlarms = () => {
+      for (const kind of this.#alarms) this.#onAlarmIsOn(kind);
+    };
     subscriptions.add(
       own.collection(stopsCollection).observe(() => this.#onDocuments()),
       settings.observe(() => this.#onDocuments()),
-      settings.observe(() => {
-        for (const kind of this.#alarms) this.#onAlarmIsOn(kind);
-      }),
+      settings.observe(heedAlarms),
+      pinLimits.observePolicy(heedAlarms),
     );
     // Catch up on changes since the pins were restored.
     this.#onDocuments();
@@ -130,8 +132,8 @@ export class EmergencyStops {
       return;
     }
     this.#alarms.delete(kind);
-    const { stops, settings, onError } = this.#parts;
-    if (settings.policy().clear !== "with-the-alarm") return;
+    const { stops, pinLimits, onError } = this.#parts;
+    if (pinLimits.policy().clear !== "with-the-alarm") return;
     const ids = stops.of("node").flatMap(({ id, cause }) => (cause === kind ? [id] : []));
     if (ids.length === 0) return;
     this.#clear(ids, BY_POLICY, undefined).catch((error: unknown) =>
@@ -140,8 +142,8 @@ export class EmergencyStops {
   }
 
   #onAlarmIsOn(kind: AlarmKind): void {
-    const { settings, stops, onError } = this.#parts;
-    const policy = settings.policy();
+    const { pinLimits, stops, onError } = this.#parts;
+    const policy = pinLimits.policy();
     const wanted = kind === "under-voltage" ? policy.onUnderVoltage : policy.onOverTemperature;
     if (wanted !== "stop" || stops.of("node").some(({ cause }) => cause === kind)) return;
     // One id per cause, so that a flapping alarm adds no further stops.

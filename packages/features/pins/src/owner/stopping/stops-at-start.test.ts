@@ -33,7 +33,7 @@ describe("at startup, the owner", () => {
   };
   const stopped = async () => [machine.level(17), await machine.write(motor, "high")];
   const alarm = (kind: AlarmKind) => async () => {
-    await machine.finish(machine.settings.setPolicy(policy, author()));
+    await machine.finish(machine.limits.policyStore.save(policy, author()));
     return () => machine.service.onAlarm(kind, true);
   };
   const ask = (ofMesh?: EmergencyStop) => () => {
@@ -274,7 +274,7 @@ describe("at startup, the owner", () => {
   it.each<AlarmKind>(["under-voltage", "over-temperature"])(
     "checks for %s before restoring outputs if the policy stops them for it",
     async (kind) => {
-      await machine.finish(machine.settings.setPolicy(policy, author()));
+      await machine.finish(machine.limits.policyStore.save(policy, author()));
       await machine.kill();
       let levelWhenMeasured: string | undefined;
       machine.simulation.pins.set(17, "low");
@@ -294,7 +294,7 @@ describe("at startup, the owner", () => {
   );
 
   it("continues if the hardware measurement hangs", async () => {
-    await machine.finish(machine.settings.setPolicy(policy, author()));
+    await machine.finish(machine.limits.policyStore.save(policy, author()));
     await machine.kill();
     machine.alarms = () => new Promise(() => {});
     await machine.begin();

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Readable } from "node:stream";
 import type { Feature } from "@pi-controller/feature";
+import { withResources } from "@pi-controller/feature/resources";
 import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { type OperationView, stepAction } from "@pi-controller/operations";
 import { sleep } from "@pi-controller/runtime";
@@ -47,6 +48,7 @@ export interface UpdateMeshOptions {
 export async function startUpdateMesh({ architectures = {}, directory, origin }: UpdateMeshOptions) {
   const site: Site = { directory, replaced: new Map(), offline: new Set(), stalled: new Set(), requests: [] };
   const installed = new Map<string, string>();
+  const catalogues = new Map<string, PackageCatalogue>();
   const webOf = (node: string): Web => {
     const read = async (url: string, signal: AbortSignal) => {
       const name = decodeURIComponent(basename(url));
@@ -73,6 +75,7 @@ export async function startUpdateMesh({ architectures = {}, directory, origin }:
       const { files, nodes } = context;
       const self = mesh.node(nodes.self).name;
       const catalogue = new PackageCatalogue(context);
+      catalogues.set(self, catalogue);
       const all = () =>
         mesh.nodes.map(({ id, name }) => ({
           id,
@@ -107,7 +110,7 @@ export async function startUpdateMesh({ architectures = {}, directory, origin }:
         openWeb: async () => webOf(self),
         deviceRemarks: async () => [],
       });
-      return { upgrades: { actions, services: [catalogue] }, updates };
+      return { upgrades: withResources([catalogue.store], { actions, services: [catalogue] }), updates };
     },
   });
   await mesh.add("a", "b", "c");
@@ -125,7 +128,7 @@ export async function startUpdateMesh({ architectures = {}, directory, origin }:
     /** The types of the events about updates. */
     events: () => mesh.events.map(({ type }) => type).filter((type) => type.startsWith("upgrades.update.")),
     /** The packages that the mesh lists. */
-    packages: () => new PackageCatalogue(context()).all(),
+    packages: () => catalogues.get("a")?.all() ?? [],
     endOf: async ({ id }: OperationView): Promise<OperationView> => {
       const { operations } = context();
       const ending = async () => {

@@ -1,4 +1,3 @@
-import { defineCollection } from "@pi-controller/document";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { disableCatchUp, enableCatchUp, listUpgrades, type Rollout } from "@pi-controller/upgrades/contract";
 import { afterEach, describe, expect, it } from "vitest";
@@ -132,34 +131,13 @@ describe("catching up", () => {
     expect(majors()).toBe("33332");
   });
 
-  /** The signed record, which any member can read and write. */
-  function storedVersions() {
-    const collection = defineCollection({
-      name: "mesh-version",
-      backup: { omitted: "program" },
-      schema: z.looseObject({}),
-    });
-    return machine(1).machine.peer?.core.documents.mesh.collection(collection);
-  }
-
-  it("stays off if a member puts the signed version back", async () => {
-    await startWithOff(4);
-    await upgrade("3.0.0");
-    const record = storedVersions()?.get("mesh") ?? {};
-    await mesh.call(machine(0).machine, disableCatchUp, {});
-    await mesh.pass(5_000);
-    await storedVersions()?.put("mesh", record);
-    machine(4).root.powerOn();
-    await mesh.pass(6 * MINUTE_MS);
-    expect(majors()).toBe("33332");
-  });
-
   it("refuses the operation of a member that carries a version from before it was turned off", async () => {
     await startWithOff(4);
     await upgrade("3.0.0");
     machine(4).root.powerOn();
     await mesh.until("it has caught up", () => catchUps()?.[0]?.state === "done", 6 * MINUTE_MS);
-    const schedule = JSON.stringify(storedVersions()?.get("mesh"));
+    const edits = { name: "resources/mesh-version", schema: z.looseObject({}) };
+    const schedule = JSON.stringify(machine(1).machine.peer?.core.documents.mesh.collection(edits).all()[0]);
     await mesh.call(machine(0).machine, disableCatchUp, {});
     const operations = machine(1).machine.peer?.core.operations;
     const [earlier] = operations?.plans("upgrades.catch-up") ?? [];

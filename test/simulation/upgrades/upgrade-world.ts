@@ -1,5 +1,5 @@
 import type { Feature } from "@pi-controller/feature";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryEdits, TestSignatures } from "@pi-controller/feature/testing";
 import type { Host, HostFacts, RootClientFactory } from "@pi-controller/hosts";
 import type { OperationView } from "@pi-controller/operations";
 import { contextOf } from "@pi-controller/pins/testing";
@@ -44,6 +44,7 @@ export class UpgradeWorld {
       }),
     );
     for (const [machine, root] of this.roots) {
+      const ownEdits = new MemoryEdits();
       machine.moreFeatures = (parts, clock) => {
         const { documents, membership, operations, procedures } = parts;
         const upgrades = upgradesFeature({
@@ -79,7 +80,8 @@ export class UpgradeWorld {
           operations,
           calls: procedures,
           signatures: users.forNode(),
-          trust: users,
+          trust: parts.meshContext(manifest).trust,
+          ownEdits,
           random: seededRandom(1),
           confirm: async () => {},
         });

@@ -1,5 +1,5 @@
 import type { FeatureContext } from "@pi-controller/feature";
-import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
+import type { ResourceContext } from "@pi-controller/feature/resources";
 import type { DeviceRemarksPort } from "./device-remarks.ts";
 import type { HoldWatchComponents } from "./hold-watch.ts";
 import type { OwnPackages } from "./ports.ts";
@@ -28,7 +28,7 @@ export interface UpgradesContext
       | "rootClient"
       | "roster"
     >,
-    Pick<SignedCollectionComponents, "random" | "signatures" | "trust">,
+    ResourceContext,
     Pick<HoldWatchComponents, "watchPackages"> {
   /** The version of this process. */
   readonly runningVersion: string;

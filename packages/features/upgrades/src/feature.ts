@@ -1,5 +1,6 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { withResources } from "@pi-controller/feature/resources";
 import { type CallContext, implement, withDryRun } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService } from "@pi-controller/runtime";
@@ -59,7 +60,9 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
     keep: (upgrade: string) => host.keepPeer(upgrade),
   };
   const watch = new NewVersionWatch({ ...context, health, trial, onSettled: publishVersion });
-  const meshVersion = new MeshVersion(context);
+  const meshVersion = new MeshVersion(context, (version) =>
+    catalogue.all().some((file) => file.version === version),
+  );
   const catchUp = catchUpFeature({ ...context, catalogue, meshVersion, versions });
   const planOf = async (
     wanted: Rollout & { readonly version?: string | undefined },
@@ -71,7 +74,7 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
   };
   const systems = createSystemUpgrades({ ...context, health });
   const holds = holdWatch(context, () => Promise.all([versions.publishHold(), systems.publish()]));
-  return {
+  return withResources([catalogue.store, meshVersion.store], {
     catalogue,
     versions,
     meshVersion,
@@ -96,7 +99,7 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
       }),
       implement(sharePackage, ({ id }, context) => add.share(id, context)),
       implement(packVersion, () => add.pack()),
-      implement(deletePackages, ({ version }) => catalogue.delete(version)),
+      implement(deletePackages, ({ version }, context) => catalogue.delete(version, context)),
     ],
     uploads: [
       implementUpload(uploadPackage, ({ sha256 }, file, context) => add.upload(file, sha256, context)),
@@ -105,7 +108,6 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
     problems: {
       onRequest: async () => (await import("./problems.ts")).leftBehindProblems(versions.all()),
     },
-    signedRecords: [catalogue.records, meshVersion.records],
     storageServices: catchUp.storageServices,
     services: [
       catalogue,
@@ -114,23 +116,22 @@ export function upgradesFeature(peer: UpgradesContext): UpgradesFeature {
         publishVersion();
       }),
       watch,
-      meshVersion.records,
+      catchUp.watch,
       ...systems.services,
       ...(context.isSimulated ? [] : [holds]),
     ],
-  };
+  } satisfies UpgradesFeature);
 }
 
 /** The parts with which older nodes upgrade by themselves. Their code is loaded once that is turned on. */
-function catchUpFeature(
-  components: CatchUpComponents & Pick<UpgradesContext, "confirm">,
-): Required<Pick<Feature, "procedures" | "storageServices">> {
+function catchUpFeature(components: CatchUpComponents & Pick<UpgradesContext, "confirm">) {
   const { confirm, logger, meshVersion, operations } = components;
   const catchUp = new LazyService("catching up", async () => {
     const { CatchUp } = await import("./catch-up/catch-up.ts");
     return new CatchUp(components);
   });
   const look = () => {
+    if (catchUp.loaded === undefined && meshVersion.store.find() === undefined) return;
     catchUp.load().then(
       (loaded) => loaded.look(),
       (error: unknown) => logger.warn({ error }, "Could not prepare to catch up with the mesh's version"),
@@ -141,12 +142,6 @@ function catchUpFeature(
       operations.checkScheduled(CATCH_UP_KIND, async (operation) =>
         (await catchUp.load()).objectionTo(operation),
       ),
-      meshVersion.records.observe((records) => {
-        meshVersion.noteWithdrawal(records).catch((error: unknown) => {
-          logger.warn({ error }, "Could not record that catching up was turned off");
-        });
-        look();
-      }),
     );
   });
   return {
@@ -157,9 +152,13 @@ function catchUpFeature(
           return (await catchUp.load()).enable(version, call);
         }),
       ),
-      implement(disableCatchUp, () => meshVersion.clear()),
+      implement(disableCatchUp, (_, call) => meshVersion.set(undefined, call)),
     ],
     // After a restart, other nodes ask for the next step as soon as the network runs.
     storageServices: [catchUp, starter],
+    watch: backgroundService("watch of the mesh's version", (subscriptions) => {
+      subscriptions.add(meshVersion.store.observe(look));
+      look();
+    }),
   };
 }

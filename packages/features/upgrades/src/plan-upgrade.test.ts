@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { NodeVersionView } from "./contract/index.ts";
-import type { SignedPackage } from "./packages/package-records.ts";
+import type { NodeVersionView, SignedPackage } from "./contract/index.ts";
 import { type UpgradePlanOptions, upgradePlan } from "./plan-upgrade.ts";
 
 const nodeOf = (name: string, given: Partial<NodeVersionView> = {}): NodeVersionView => ({

@@ -1,8 +1,8 @@
 import { comparePackageVersions } from "@pi-controller/hosts/package";
 import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { SignedPackage } from "./contract/index.ts";
 import { type NodeVersionView, type Rollout, UPGRADE_SUBJECT } from "./contract/index.ts";
-import type { SignedPackage } from "./packages/package-records.ts";
 
 export interface UpgradePlanOptions extends Omit<Rollout, "labels"> {
   /** The node that received the request. It goes last, so that its page stays available. */

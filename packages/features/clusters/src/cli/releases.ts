@@ -7,6 +7,7 @@ import {
   listReleases,
   type ReleaseList,
   type ReleaseTransfer,
+  releaseFiles,
   uploadReleaseFile,
 } from "../contract/index.ts";
 
@@ -36,6 +37,8 @@ const fileTransfers: BackgroundWork<z.infer<typeof importRelease.output>> = {
     return isOver ? { output: { transfers: now } } : undefined;
   },
 };
+
+const SAMPLE_FILE = `${SAMPLE_VERSION} k3s-arm64`;
 
 export const releaseCommands: readonly CommandEntry[] = [
   command(listReleases, {
@@ -70,5 +73,7 @@ export const releaseCommands: readonly CommandEntry[] = [
       ),
   }),
   command(confirmRelease, { example: `${SAMPLE_VERSION} "$(sha256sum k3s-arm64 | cut -c-64)"` }),
-  command(uploadReleaseFile, { example: `${SAMPLE_VERSION} k3s-arm64` }),
+  command(uploadReleaseFile, { example: SAMPLE_FILE }),
+  command(releaseFiles.procedures.history, { example: SAMPLE_FILE }),
+  command(releaseFiles.procedures.undo, { example: SAMPLE_FILE }),
 ];

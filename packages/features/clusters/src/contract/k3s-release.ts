@@ -1,5 +1,6 @@
 import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
 import { nodeIdSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -85,12 +86,30 @@ const architectures = z
   .default(["arm64"])
   .describe("Processor architectures to download for; x64 is amd64 in the names of the files");
 
+const mayList = { verb: "list", resource: "k3s-releases" } as const;
+
+/** Only a transfer saves one, because that proves that the file exists. */
+export const releaseFiles = defineResource({
+  kind: "k3s-releases",
+  noun: "K3s file",
+  limit: 500,
+  key: ["version", "fileName"],
+  spec: releaseFileSchema.pick({ version: true, fileName: true, sha256: true, bytes: true, source: true }),
+  page: "clusters",
+  rights: {
+    get: mayList,
+    save: { verb: "create", resource: "k3s-releases" },
+    delete: { verb: "delete", resource: "k3s-releases", name: "version" },
+  },
+  verbs: ["history", "undo"],
+});
+
 export const listReleases = procedure({
   name: "k3s-releases.list",
   summary: "List the mesh's K3s releases, and the versions that can be downloaded",
   input: z.strictObject({}),
   output: releaseListSchema,
-  right: { verb: "list", resource: "k3s-releases" },
+  right: mayList,
   http: { method: "GET", path: releases },
 });
 
@@ -122,8 +141,7 @@ export const importRelease = procedure({
 export const confirmRelease = procedure({
   name: "k3s-releases.confirm",
   summary: "Confirm the files of a K3s release again",
-  description:
-    "Needed when the user who added them has changed their password or was removed, or the node that they used was removed.",
+  description: "Needed when the access of the user who added them, or the node that they used, was stolen.",
   input: z.strictObject({
     version,
     hashes: z

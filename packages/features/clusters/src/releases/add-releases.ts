@@ -4,9 +4,11 @@ import { createReadStream } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { requireSigner } from "@pi-controller/feature/signing";
+import type { CallContext } from "@pi-controller/procedures";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { MeshError } from "@pi-controller/schema";
 import {
+  describeFileName,
   type ReleaseArchitecture,
   type ReleaseFile,
   type ReleaseTransfer,
@@ -15,7 +17,7 @@ import {
 import { checkComplete, type IncomingFile, storeChecked } from "./check-content.ts";
 import { checksumsIn } from "./checksums.ts";
 import { type OfficialFileDownloaderComponents, storeDownload } from "./official-file-downloader.ts";
-import type { HashedFile, ReleaseAuthor, ReleaseCatalogue } from "./release-catalogue.ts";
+import type { HashedFile, ReleaseCatalogue } from "./release-catalogue.ts";
 import type { ReleaseTransfers, RunningTransfer } from "./release-transfers.ts";
 import { fileNamesOf } from "./release-website.ts";
 
@@ -32,7 +34,7 @@ type Named = Pick<ReleaseFile, "version" | "fileName">;
 const CHECKSUMS_WITHIN_MS = 6_000;
 
 /**
- * Starts downloading a release. Resolves once its hashes are known and signed.
+ * Starts downloading a release. Resolves once its hashes are known.
  *
  * @throws MeshError NOT_FOUND for an unknown release, UNAVAILABLE without internet, RESOURCE_EXHAUSTED
  */
@@ -40,10 +42,11 @@ export async function beginDownload(
   components: AddReleasesComponents,
   version: string,
   architectures: readonly ReleaseArchitecture[],
-  author: ReleaseAuthor,
+  author: CallContext,
 ): Promise<ReleaseTransfer[]> {
   const { catalogue, files, transfers, website } = components;
-  const wanted: (HashedFile & { readonly signature: string })[] = [];
+  await requireSigner(author);
+  const wanted: HashedFile[] = [];
   for (const architecture of new Set(architectures)) {
     const hashes = await website.checksums(version, architecture, AbortSignal.timeout(CHECKSUMS_WITHIN_MS));
     for (const fileName of fileNamesOf(architecture)) {
@@ -51,17 +54,16 @@ export async function beginDownload(
       if (sha256 === undefined) {
         throw new MeshError("NOT_FOUND", `Release ${version} has no checksum for ${fileName}`);
       }
-      const file = { version, fileName, sha256 };
-      wanted.push({ ...file, signature: await catalogue.sign(file, author) });
+      wanted.push({ version, fileName, sha256 });
     }
   }
   return transfers.begin(
-    wanted.map(({ fileName, sha256, signature }) => ({
+    wanted.map(({ fileName, sha256 }) => ({
       transfer: { version, fileName, source: "download", totalBytes: null },
       work: async (running) => {
         const known = files.list().find((file) => file.sha256 === sha256);
         const file = known ?? (await storeDownload(components, { version, fileName, sha256 }, running));
-        await catalogue.put({ version, fileName, ...file, source: "download" }, author, signature);
+        await catalogue.add({ version, fileName, ...file, source: "download" }, author);
       },
     })),
   );
@@ -72,7 +74,7 @@ export async function storeUpload(
   components: AddReleasesComponents,
   { version, fileName, sha256 }: Named & { readonly sha256?: string | undefined },
   { bytes, content }: UploadedFile,
-  author: ReleaseAuthor,
+  author: CallContext,
 ): Promise<ReleaseFile> {
   // Fail before the upload if the user cannot sign.
   await requireSigner(author);
@@ -86,7 +88,7 @@ export async function storeUpload(
 export async function beginImport(
   components: AddReleasesComponents,
   version: string,
-  author: ReleaseAuthor,
+  author: CallContext,
 ): Promise<ReleaseTransfer[]> {
   const { importDirectory, transfers } = components;
   const found = await findImportFiles(importDirectory, version);
@@ -104,7 +106,7 @@ export async function beginImport(
 async function take(
   { catalogue, files }: AddReleasesComponents,
   incoming: Named & IncomingFile,
-  author: ReleaseAuthor,
+  author: CallContext,
   transfer: RunningTransfer,
 ): Promise<ReleaseFile> {
   const { version, fileName } = incoming;
@@ -114,8 +116,8 @@ async function take(
     if (incoming.sha256 === undefined) {
       await checkComplete(files.pathOf(file.sha256), file.bytes, fileName, transfer.signal);
     }
-    const signature = await catalogue.sign({ version, fileName, sha256: file.sha256 }, author);
-    return await catalogue.put({ version, fileName, ...file, source: "upload" }, author, signature);
+    const added = await catalogue.add({ version, fileName, ...file, source: "upload" }, author);
+    return { ...added, ...describeFileName(fileName) };
   } catch (error) {
     if (!before.has(file.sha256)) await files.remove(file.sha256);
     throw error;

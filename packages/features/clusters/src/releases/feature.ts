@@ -1,10 +1,13 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { FileCatalogueContext } from "@pi-controller/feature/file-catalogue";
+import { withResources } from "@pi-controller/feature/resources";
 import { implement } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { repeat, type Service, Subscriptions } from "@pi-controller/runtime";
 import {
   confirmRelease,
   deleteRelease,
+  describeFileName,
   downloadRelease,
   importRelease,
   listReleases,
@@ -15,21 +18,15 @@ import type { manifest } from "../manifest.ts";
 import type { AddReleasesComponents } from "./add-releases.ts";
 import { OfficialFileDownloader, type OfficialFileDownloaderComponents } from "./official-file-downloader.ts";
 import { ReleaseProvider } from "./provide-releases.ts";
-import {
-  type DropOldFilesComponents,
-  dropOldFiles,
-  ReleaseCatalogue,
-  type ReleaseCatalogueComponents,
-} from "./release-catalogue.ts";
+import { type DropOldFilesComponents, dropOldFiles, ReleaseCatalogue } from "./release-catalogue.ts";
 import { ReleaseTransfers } from "./release-transfers.ts";
 import { ReleaseWebsite, type ReleaseWebsiteOptions } from "./release-website.ts";
 
 type ReleasesComponents = Omit<OfficialFileDownloaderComponents, "website"> &
-  ReleaseCatalogueComponents &
+  FileCatalogueContext &
   Pick<FeatureContext<typeof manifest>, "logger" | "settings">;
 
-export interface Releases
-  extends Required<Pick<Feature, "procedures" | "uploads" | "services" | "signedRecords">> {
+export interface Releases extends Feature {
   readonly provide: ReleaseProvider;
 }
 
@@ -58,7 +55,7 @@ export function releasesFeature(
 
   async function list(): Promise<ReleaseList> {
     return {
-      items: await catalogue.views(),
+      items: (await catalogue.views()).map((file) => ({ ...file, ...describeFileName(file.fileName) })),
       available: [...(await provide.available())],
       transfers: [...transfers.list()],
       room: await files.room().catch(() => null),
@@ -79,7 +76,7 @@ export function releasesFeature(
       await transfers.stop();
     },
   };
-  return {
+  return withResources([catalogue.store], {
     provide,
     procedures: [
       implement(listReleases, list),
@@ -94,7 +91,7 @@ export function releasesFeature(
       implement(confirmRelease, ({ version, hashes }, context) =>
         catalogue.confirm(version, hashes, context),
       ),
-      implement(deleteRelease, ({ version }) => catalogue.delete(version)),
+      implement(deleteRelease, ({ version }, context) => catalogue.delete(version, context)),
     ],
     uploads: [
       implementUpload(uploadReleaseFile, async (input, file, context) =>
@@ -102,6 +99,5 @@ export function releasesFeature(
       ),
     ],
     services: [catalogue, service],
-    signedRecords: [catalogue.records],
-  };
+  });
 }

@@ -5,9 +5,9 @@ import { askPeer, type PeerOutput, peerMethod, serveMethod } from "@pi-controlle
 import { abortable, RecentMap, rendezvousOrder, sleep, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import { describeFileName, releaseFileNameSchema } from "../contract/k3s-release.ts";
+import { describeFileName, releaseFileNameSchema, releaseFiles } from "../contract/k3s-release.ts";
 import { storeChecked } from "./check-content.ts";
-import { type HashedFile, releaseKey } from "./release-catalogue.ts";
+import type { HashedFile } from "./release-catalogue.ts";
 import type { RunningTransfer } from "./release-transfers.ts";
 import type { ReleaseWebsite } from "./release-website.ts";
 
@@ -118,7 +118,7 @@ export class OfficialFileDownloader {
   /** Handles another node's request. That node chooses only the name; the hash comes from K3s. */
   async #obtain({ version, fileName }: Omit<HashedFile, "sha256">): Promise<Progress> {
     const { clock, files, website } = this.#components;
-    const key = releaseKey({ version, fileName });
+    const key = releaseFiles.nameOf({ version, fileName });
     const running = this.#downloads.get(key);
     if (running !== undefined) return { ...running.progress, isHere: false };
     const hasFailed =
@@ -136,7 +136,7 @@ export class OfficialFileDownloader {
 
   #beginDownload(file: HashedFile, onProgress?: TransferOptions["onProgress"]): Download {
     const { clock } = this.#components;
-    const key = releaseKey(file);
+    const key = releaseFiles.nameOf(file);
     const running = this.#downloads.get(key);
     if (running !== undefined) return running;
     const progress: Download["progress"] = { bytes: null, doneBytes: 0 };

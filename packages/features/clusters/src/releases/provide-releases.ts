@@ -1,7 +1,7 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { TransferOptions } from "@pi-controller/files";
 import { MeshError } from "@pi-controller/schema";
-import { architectureText, type ReleaseArchitecture } from "../contract/k3s-release.ts";
+import { architectureText, describeFileName, type ReleaseArchitecture } from "../contract/k3s-release.ts";
 import type { K3sReleases } from "../ports.ts";
 import { compareVersions } from "../survey/k3s-version.ts";
 import type { OfficialFileDownloader } from "./official-file-downloader.ts";
@@ -70,7 +70,9 @@ export class ReleaseProvider implements K3sReleases {
     const { catalogue, files } = this.#components;
     const inCatalogue = catalogue
       .all()
-      .filter((record) => record.version === version && record.architecture === architecture);
+      .filter(
+        (file) => file.version === version && describeFileName(file.fileName).architecture === architecture,
+      );
     const wanted =
       inCatalogue.length > 0 ? inCatalogue : (this.#published.get(`${version}/${architecture}`) ?? []);
     return wanted.length > 0 && wanted.every(({ sha256 }) => files.has(sha256));

@@ -1,6 +1,5 @@
 import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { CallContext } from "@pi-controller/procedures";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ReleaseList } from "../contract/k3s-release.ts";
 import {
@@ -24,7 +23,7 @@ describe("K3s releases", () => {
   });
   afterEach(() => mesh.close());
 
-  const context = (userName?: string) => mesh.author(userName) as CallContext;
+  const context = (userName?: string) => mesh.author(userName);
 
   async function call(
     node: ReleaseNode,
@@ -32,7 +31,7 @@ describe("K3s releases", () => {
     input: object = {},
     userName?: string,
   ): Promise<unknown> {
-    const found = node.releases.procedures.find(
+    const found = node.releases.procedures?.find(
       ({ definition }) => definition.name === `k3s-releases.${name}`,
     );
     if (found === undefined) throw new Error(`There is no procedure ${name}`);
@@ -50,7 +49,7 @@ describe("K3s releases", () => {
     content: Uint8Array,
     sha256?: string,
   ): Promise<unknown> {
-    const [taking] = node.releases.uploads;
+    const [taking] = node.releases.uploads ?? [];
     async function* body() {
       for (let at = 0; at < content.byteLength; at += 50_000) yield content.subarray(at, at + 50_000);
     }
@@ -97,7 +96,7 @@ describe("K3s releases", () => {
       yield images;
     }
     const input = { version: VERSION, fileName: "k3s-airgap-images-arm64.tar.zst" };
-    const uploading = a.releases.uploads[0]?.run(
+    const uploading = a.releases.uploads?.[0]?.run(
       input,
       { bytes: images.byteLength, content: content() },
       context(),
@@ -231,14 +230,14 @@ describe("K3s releases", () => {
     const { provide } = a.releases;
     expect(await provide.newest(["arm64"])).toBe(VERSION);
     expect(await provide.provide(VERSION, "arm64", { signal: signal() })).toMatchObject({ images: null });
-    mesh.users.setProblem("ada", "user-removed");
+    mesh.users.removeAsStolen("ada");
     expect((await list(a)).items).toMatchObject([{ confirmed: false }]);
     await expect(provide.check(VERSION, ["arm64"])).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     const other = call(a, "confirm", { version: VERSION, hashes: ["0".repeat(64)] }, "bob");
     await expect(other).rejects.toMatchObject({ code: "ABORTED" });
     await call(a, "confirm", { version: VERSION, hashes: [hashOf(program)] }, "bob");
     await provide.check(VERSION, ["arm64"]);
-    await call(a, "delete", { version: VERSION });
+    await call(a, "delete", { version: VERSION }, "bob");
     await expect.poll(() => a.store.list()).toEqual([]);
   });
 });

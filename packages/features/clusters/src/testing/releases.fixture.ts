@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { Documents, levelStore } from "@pi-controller/document";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryEdits, TestSignatures } from "@pi-controller/feature/testing";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
+import type { CallContext } from "@pi-controller/procedures";
 import { seededRandom, silentLogger, startAll, stopAll, systemClock } from "@pi-controller/runtime";
 import { type Releases, releasesFeature } from "../releases/feature.ts";
-import type { ReleaseAuthor } from "../releases/release-catalogue.ts";
 
 export const VERSION = "v1.37.2+k3s1";
 
@@ -107,7 +107,7 @@ export class ReleaseMesh {
     return this.#nodes;
   }
 
-  author(userName = "ada"): ReleaseAuthor {
+  author(userName = "ada"): CallContext {
     return this.users.signer(userName);
   }
 
@@ -144,9 +144,17 @@ export class ReleaseMesh {
         files: node.store,
         documents,
         network,
-        nodes: { self: node.id, all: () => this.#nodes.map(({ id }) => id), isAlive: () => true },
+        nodes: {
+          self: node.id,
+          all: () => this.#nodes.map(({ id }) => id),
+          isAlive: () => true,
+          nameOf: String,
+        },
         signatures: this.users.forNode(),
-        trust: this.users,
+        trust: this.users as never,
+        now: () => clock.now(),
+        ownEdits: new MemoryEdits(),
+        confirm: async () => {},
         random: seededRandom(1),
         calls: { call: () => Promise.reject(new Error("No procedures are called")) },
       },
@@ -156,9 +164,10 @@ export class ReleaseMesh {
         env: {},
       },
     );
-    await startAll(releases.services, new AbortController().signal);
+    const services = [...(releases.storageServices ?? []), ...(releases.services ?? [])];
+    await startAll(services, new AbortController().signal);
     this.#closing.push(async () => {
-      await stopAll(releases.services);
+      await stopAll(services);
       await documents.stop();
       await rm(directory, { recursive: true, force: true });
     });

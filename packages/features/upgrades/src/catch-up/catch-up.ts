@@ -1,13 +1,13 @@
 import type { ScheduledOperation } from "@pi-controller/operations";
 import { type CallContext, endDryRun } from "@pi-controller/procedures";
 import { Reconciler, rendezvousOrder, type Service, SingleTimer } from "@pi-controller/runtime";
-import { MeshError, parseJson } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { UpgradesContext } from "../context.ts";
 import { UPGRADE_SUBJECT } from "../contract/index.ts";
 import type { NodeVersions } from "../node-versions.ts";
 import type { PackageCatalogue } from "../packages/package-catalogue.ts";
 import type { UpgradeClient } from "../root/index.ts";
-import { CATCH_UP_KIND, type MeshVersion, meshVersionSchema } from "./mesh-version.ts";
+import { CATCH_UP_KIND, type MeshVersion } from "./mesh-version.ts";
 import { catchUpPlan, chooseVersion, dueNodes, isBehind, objectionToPlan } from "./plan-catch-up.ts";
 
 export interface CatchUpComponents
@@ -58,7 +58,7 @@ export class CatchUp implements Service {
     void this.#components.caughtUp.then(() => this.#reconciler.trigger());
   }
 
-  /** Turns catching up on. @throws MeshError as `chooseVersion` and `SignedCollection.put` */
+  /** Turns catching up on. @throws MeshError as `chooseVersion` and `MeshVersion.set` */
   async enable(wanted: string | undefined, call: CallContext): Promise<{ version: string }> {
     const { catalogue, meshVersion, versions } = this.#components;
     const version = chooseVersion(wanted, { nodes: versions.all(), packages: await catalogue.confirmed() });
@@ -70,18 +70,13 @@ export class CatchUp implements Service {
   /** @returns why an operation must not run on this node; undefined if it may */
   async objectionTo({ plan, schedule }: ScheduledOperation): Promise<string | undefined> {
     const { catalogue, host, meshVersion } = this.#components;
-    const signed = meshVersionSchema.safeParse(parseJson(schedule)).data;
-    if (signed === undefined || (await meshVersion.records.problemOf(signed)) !== undefined)
-      return "The mesh's version has no valid signature";
+    const version = await meshVersion.versionIn(schedule);
+    if (version === undefined) return "The mesh's version has no valid signature";
     const { version: installed } = await host.installedPeer();
     // A node that has installed the version must still be able to finish its step.
-    if (installed !== signed.version && (await meshVersion.get())?.version !== signed.version)
-      return `Catching up with ${signed.version} is turned off`;
-    return objectionToPlan(plan, {
-      version: signed.version,
-      installed,
-      packages: await catalogue.confirmed(),
-    });
+    if (installed !== version && (await meshVersion.get())?.version !== version)
+      return `Catching up with ${version} is turned off`;
+    return objectionToPlan(plan, { version, installed, packages: await catalogue.confirmed() });
   }
 
   async #pass(): Promise<void> {
@@ -111,7 +106,7 @@ export class CatchUp implements Service {
     try {
       await operations.startScheduled(catchUpPlan(due, facts), {
         by: STARTED_BY,
-        schedule: JSON.stringify(signed),
+        schedule: signed.schedule,
       });
     } catch (error) {
       // Another upgrade has just begun.

@@ -1,103 +1,62 @@
-import { hash } from "node:crypto";
-import { canonicalJson, defineCollection } from "@pi-controller/document";
-import { SignedCollection, type SignedValues } from "@pi-controller/feature/signed-collection";
-import { packageVersionSchema } from "@pi-controller/hosts/contract";
+import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import { comparePackageVersions } from "@pi-controller/hosts/package";
 import { type OperationPlan, oneOf, type StepAction, stepAction } from "@pi-controller/operations";
 import type { CallContext } from "@pi-controller/procedures";
-import { ulidFactory } from "@pi-controller/runtime";
-import { type NodeId, ulidSchema } from "@pi-controller/schema";
+import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import type { UpgradesContext } from "../context.ts";
-import { disableCatchUp, MAY_UPDATE, type Rollout } from "../contract/index.ts";
+import { catchUpVersion, MAY_UPDATE, type Rollout } from "../contract/index.ts";
+import { formerVersion, wasWithdrawn } from "../migrations/former-packages.ts";
 import { UPGRADE_ACTIONS } from "../plan-upgrade.ts";
-
-export const meshVersionSchema = z.object({
-  version: packageVersionSchema,
-  /** New each time that a user turns catching up on. Raising the version keeps it. */
-  consent: ulidSchema,
-  signature: z.string().max(4_096),
-});
-export type SignedVersion = z.infer<typeof meshVersionSchema>;
-
-const collection = defineCollection({
-  name: "mesh-version",
-  // It is useless without the package, which no backup holds.
-  backup: { omitted: "program" },
-  schema: meshVersionSchema,
-});
-const KEY = "mesh";
-
-const MAX_WITHDRAWN = 20;
-/** The consents that a node has seen end, in its own document, because any member could put their signed records back. */
-const withdrawnCollection = defineCollection({
-  name: "withdrawn-mesh-versions",
-  backup: { omitted: "program" },
-  schema: z.object({ consents: z.array(ulidSchema).max(MAX_WITHDRAWN) }),
-});
 
 const ADVANCE_ACTION = "upgrades.advance";
 
 /** The `kind` of the operations in which nodes catch up. */
 export const CATCH_UP_KIND = "upgrades.catch-up";
 
-type Components = Pick<
-  UpgradesContext,
-  "calls" | "clock" | "documents" | "logger" | "nodes" | "random" | "signatures" | "trust"
->;
-
 /** The version to which older nodes upgrade by themselves. A user signs it, because it makes them install software unattended. */
 export class MeshVersion {
-  readonly records: SignedCollection<SignedVersion>;
-  readonly #components: Components;
-  /** The consent of the last record that was in effect. */
-  #seen: string | undefined;
+  readonly store: ResourceStore<{ version: string }>;
 
-  constructor(components: Components) {
-    this.#components = components;
-    this.records = new SignedCollection(components, {
-      kind: "mesh-version",
-      collection,
-      whenLapsed: "ends",
-      digestOf: ({ consent, version }) =>
-        hash("sha256", canonicalJson({ kind: "version of the mesh", version, consent })),
-      parse: (record) => record,
-      keyOf: () => KEY,
-      rightsOf: () => [MAY_UPDATE],
+  constructor(context: ResourceContext, hasPackage: (version: string) => boolean) {
+    this.store = new ResourceStore(context, catchUpVersion, {
+      isCautious: (spec) => spec === undefined,
+      isGone: (): boolean => wasWithdrawn(this.store),
+      restorable: (spec) =>
+        hasPackage(spec.version) ? spec : `The mesh has no package of ${spec.version} any more`,
       describe: ({ version }) => `Older nodes catch up with Pi-Controller ${version}`,
-      removerOf: () => (call) => components.calls.call(disableCatchUp, {}, call),
+      inReview: "stops",
+      recordKind: "mesh-version",
+      // It is useless without the package, which no backup holds.
+      backup: false,
+      formerly: formerVersion,
     });
   }
 
-  /** @returns undefined while catching up is off */
-  async get(): Promise<SignedVersion | undefined> {
-    const record = await this.records.get(KEY);
-    if (record === undefined) return undefined;
-    const isWithdrawn = this.#components.nodes
-      .all()
-      .some((node) => this.#withdrawnAt(node).includes(record.consent));
-    return isWithdrawn ? undefined : record;
+  /** @returns undefined while catching up is off; `schedule` is the signed edit, for `versionIn` */
+  async get(): Promise<{ readonly version: string; readonly schedule: string } | undefined> {
+    const { store } = this;
+    await store.log.adopt();
+    const stored = (await store.isUnderReview()) ? undefined : store.find();
+    const edit = stored && store.log.headsOf({ id: stored.id, part: "" })[0];
+    return stored && edit && { version: stored.spec.version, schedule: JSON.stringify(edit.record) };
   }
 
-  /** @throws MeshError as `SignedCollection.put` */
-  set(version: string, signer: CallContext): Promise<void> {
-    return this.records.put({ version, consent: ulidFactory(this.#components)() }, signer);
+  /** The version in the schedule of an operation, which need not be the present one. @returns undefined without a valid signature */
+  async versionIn(schedule: string): Promise<string | undefined> {
+    const { store } = this;
+    const edit = store.log.decode(parseJson(schedule));
+    return edit && (await store.log.problemOf(edit)) === undefined
+      ? store.specWith(edit)?.version
+      : undefined;
   }
 
-  /** Call it with each change of `records`. A signature that lapses withdraws nothing, since it can be renewed. */
-  async noteWithdrawal({ ignored, inEffect }: SignedValues<SignedVersion>): Promise<void> {
-    const { documents, nodes } = this.#components;
-    const seen = this.#seen;
-    if (seen !== undefined && [...inEffect, ...ignored].some(({ consent }) => consent === seen)) return;
-    this.#seen = inEffect[0]?.consent;
-    const before = this.#withdrawnAt(nodes.self);
-    if (seen === undefined || before.includes(seen)) return;
-    const consents = [...before, seen].slice(-MAX_WITHDRAWN);
-    await documents.own.collection(withdrawnCollection).put(nodes.self, { consents });
-  }
-
-  clear(): Promise<void> {
-    return this.records.delete(KEY);
+  /** @param version undefined turns catching up off. @throws MeshError as `ResourceStore.edit` */
+  set(version: string | undefined, call: CallContext): Promise<void> {
+    // Its entity tag is that of the list of upgrades.
+    return this.store.edit(catchUpVersion.kind, () => (version === undefined ? undefined : { version }), {
+      ...call,
+      tell() {},
+    });
   }
 
   /**
@@ -109,15 +68,14 @@ export class MeshVersion {
   async advancedBy(plan: OperationPlan, { labels }: Rollout, signer?: CallContext): Promise<OperationPlan> {
     if (labels !== undefined) return plan;
     const installs = plan.steps.filter(({ action }) => action === UPGRADE_ACTIONS.install);
-    const { version } = meshVersionSchema.pick({ version: true }).parse(installs[0]?.input);
-    const consent = await this.#consentBelow(version);
-    if (consent === undefined) return plan;
-    const raised = { version, consent };
+    const { version } = catchUpVersion.spec.parse(installs[0]?.input);
+    const current = await this.get();
+    if (current === undefined || comparePackageVersions(current.version, version) >= 0) return plan;
     const step = {
       id: "advance",
-      node: this.#components.nodes.self,
+      node: this.store.context.nodes.self,
       action: ADVANCE_ACTION,
-      input: signer === undefined ? { ...raised, signature: "" } : await this.records.sign(raised, signer),
+      input: signer === undefined ? {} : await this.store.prepare({ version }, signer),
       title: `Let other nodes catch up with ${version}`,
       after: installs.map(({ id }) => id),
     };
@@ -126,29 +84,18 @@ export class MeshVersion {
 
   /** The action of that step. It never fails, because that would roll back a good upgrade. */
   advanceAction(): StepAction {
-    const { documents, logger } = this.#components;
+    const { context, log } = this.store;
     return stepAction({
       name: ADVANCE_ACTION,
       isCoveredBy: oneOf(MAY_UPDATE),
-      input: meshVersionSchema,
+      input: z.looseObject({}),
       run: async (record) => {
         try {
-          if ((await this.#consentBelow(record.version)) === record.consent)
-            await documents.mesh.collection(collection).put(KEY, record);
+          if ((await this.get()) !== undefined) await log.publish(record);
         } catch (error) {
-          logger.warn({ error }, "Could not raise the version with which nodes catch up");
+          context.logger.warn({ error }, "Could not raise the version with which nodes catch up");
         }
       },
     });
-  }
-
-  /** @returns undefined unless catching up is on, with a lower version */
-  async #consentBelow(version: string): Promise<string | undefined> {
-    const current = await this.get();
-    return current && comparePackageVersions(current.version, version) < 0 ? current.consent : undefined;
-  }
-
-  #withdrawnAt(node: NodeId): readonly string[] {
-    return this.#components.documents.node(node).collection(withdrawnCollection).get(node)?.consents ?? [];
   }
 }

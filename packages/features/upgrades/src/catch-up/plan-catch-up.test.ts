@@ -1,8 +1,7 @@
 import type { OperationPlan, OperationView } from "@pi-controller/operations";
 import { DAY_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import type { NodeVersionView } from "../contract/index.ts";
-import type { SignedPackage } from "../packages/package-records.ts";
+import type { NodeVersionView, SignedPackage } from "../contract/index.ts";
 import { upgradePlan } from "../plan-upgrade.ts";
 import { type CatchUpFacts, catchUpPlan, chooseVersion, dueNodes, objectionToPlan } from "./plan-catch-up.ts";
 

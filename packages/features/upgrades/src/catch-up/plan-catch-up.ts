@@ -3,9 +3,9 @@ import { isDeepStrictEqual } from "node:util";
 import { comparePackageVersions } from "@pi-controller/hosts/package";
 import type { OperationPlan, OperationView, PlannedStep } from "@pi-controller/operations";
 import { DAY_MS, fieldError, type NodeId } from "@pi-controller/schema";
+import type { SignedPackage } from "../contract/index.ts";
 import { MAY_UPDATE, type NodeVersionView, UPGRADE_SUBJECT } from "../contract/index.ts";
 import { healthyWithinSchema } from "../contract/rollout.ts";
-import type { SignedPackage } from "../packages/package-records.ts";
 import { fail, isInstallOf, namesOf, titleFor, UPGRADE_ACTIONS, upgradePlan } from "../plan-upgrade.ts";
 import { CATCH_UP_KIND } from "./mesh-version.ts";
 

@@ -7,6 +7,7 @@ import {
   enableCatchUp,
   listSystems,
   listUpgrades,
+  peerPackages,
   planSystemUpgrade,
   sharePackage,
   startSystemUpgrade,
@@ -31,6 +32,8 @@ const packing: BackgroundWork<null> = {
 export const cli: FeatureCli = {
   nouns: {
     "debian-updates": "updates debian",
+    "mesh-version": "updates catch-up",
+    "upgrade-packages": "updates offline",
     updates: "updates pi-controller",
     upgrades: "updates offline",
   },
@@ -93,6 +96,8 @@ export const cli: FeatureCli = {
     ...updateCommands,
     command(sharePackage, { waitFor: packing }),
     command(uploadPackage, { example: "pi-controller_0.4.0_arm64.deb" }),
+    command(peerPackages.procedures.history, { example: "0.5.0 arm64" }),
+    command(peerPackages.procedures.undo, { example: "0.5.0 arm64" }),
     ...debianCommands,
   ],
 };

@@ -1,6 +1,7 @@
 import { packageArchitectureSchema, packageVersionSchema } from "@pi-controller/hosts/contract";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
 import { nodeIdSchema, passwordSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -79,6 +80,38 @@ const wanted = {
     .describe("The version to install (default: the newest package in the mesh)"),
   ...rolloutFields,
 };
+
+const mayList = { verb: "list", resource: "upgrades" } as const;
+const mayUpgrade = { verb: "create", resource: "upgrades" } as const;
+
+/** Only a transfer saves one, because its version is read from the file. */
+export const peerPackages = defineResource({
+  kind: "upgrade-packages",
+  noun: "package",
+  limit: 200,
+  key: ["version", "architecture"],
+  spec: peerPackageSchema.pick({ version: true, architecture: true, sha256: true, bytes: true }),
+  path: `${upgrades}/packages`,
+  page: "updates",
+  rights: {
+    get: mayList,
+    save: mayUpgrade,
+    delete: { verb: "delete", resource: "upgrades", name: "version" },
+  },
+  verbs: ["history", "undo"],
+});
+export type SignedPackage = z.infer<typeof peerPackages.spec>;
+
+export const catchUpVersion = defineResource({
+  kind: "mesh-version",
+  noun: "version for catching up",
+  ...setting(mayList, mayUpgrade),
+  spec: catchUpSchema,
+  path: `${upgrades}/catch-up`,
+  page: "updates",
+  needsPassword: true,
+  verbs: ["history", "undo"],
+});
 
 export const listUpgrades = procedure({
   name: "upgrades.list",
@@ -188,7 +221,7 @@ export const packVersion = procedure({
   name: "upgrades.pack",
   summary: "Package this node's installed version of Pi-Controller",
   input: z.strictObject({ node: nodeIdSchema }),
-  output: peerPackageSchema.pick({ version: true, architecture: true, sha256: true, bytes: true }).nullable(),
+  output: peerPackages.spec.nullable(),
   at: ({ node }) => node,
   right: { verb: "create", resource: "upgrades" },
   effect: "read",

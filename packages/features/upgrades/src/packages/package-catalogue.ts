@@ -1,64 +1,29 @@
-import type { FeatureContext } from "@pi-controller/feature";
-import { SignedFiles, type SignedFilesComponents } from "@pi-controller/feature/signed-files";
-import type { Signer } from "@pi-controller/feature/signing";
+import { FileCatalogue, type FileCatalogueContext } from "@pi-controller/feature/file-catalogue";
 import { comparePackageVersions } from "@pi-controller/hosts/package";
+import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
-import { deletePackages, type PeerPackage } from "../contract/index.ts";
-import {
-  type PackageRecord,
-  packageDigest,
-  packageKey,
-  packagesCollection,
-  type SignedPackage,
-} from "./package-records.ts";
-
-/** The user who adds a package. */
-export interface PackageAuthor extends Signer {
-  readonly requester: { readonly userName: string };
-}
-
-export type PackageCatalogueComponents = SignedFilesComponents & Pick<FeatureContext, "calls">;
+import { type PeerPackage, peerPackages, type SignedPackage } from "../contract/index.ts";
+import { formerPackages } from "../migrations/former-packages.ts";
 
 /** The files that users have signed as Pi-Controller packages. */
-export class PackageCatalogue extends SignedFiles<PackageRecord> {
-  readonly #components: PackageCatalogueComponents;
-
-  constructor(components: PackageCatalogueComponents) {
-    super(components, {
-      kind: "upgrade-package",
-      collection: packagesCollection,
-      digestOf: packageDigest,
-      keyOf: packageKey,
-      rightsOf: () => [{ verb: "create", resource: "upgrades" }],
+export class PackageCatalogue extends FileCatalogue<SignedPackage> {
+  constructor(context: FileCatalogueContext) {
+    super(context, peerPackages, {
+      recordKind: "upgrade-package",
       describe: ({ architecture, sha256, version }) =>
         `Pi-Controller ${version} (${architecture}, SHA-256 ${sha256})`,
-      removerOf:
-        ({ version }) =>
-        (call) =>
-          components.calls.call(deletePackages, { version }, call),
+      formerly: formerPackages,
     });
-    this.#components = components;
   }
 
   /** The newest version first. */
-  override all(): readonly PackageRecord[] {
-    return super.all().toSorted((a, b) => comparePackageVersions(b.version, a.version));
-  }
-
-  /** @throws MeshError as `SignedCollection.put` */
-  async put(file: SignedPackage, author: PackageAuthor): Promise<PeerPackage> {
-    const added = {
-      ...file,
-      addedBy: author.requester.userName,
-      addedAt: new Date(this.#components.clock.now()).toISOString(),
-    };
-    await this.records.put(added, author);
-    return added;
+  override all(): PeerPackage[] {
+    return super.all().sort((a, b) => comparePackageVersions(b.version, a.version));
   }
 
   /** @throws MeshError NOT_FOUND */
-  async delete(version: string): Promise<void> {
-    if (!(await this.deleteVersion(version)))
+  async delete(version: string, call: CallContext): Promise<void> {
+    if (!(await this.deleteVersion(version, call)))
       throw new MeshError("NOT_FOUND", `This mesh has no packages for version ${version}`);
   }
 }

@@ -5,10 +5,10 @@ import type { CallContext, Procedures } from "@pi-controller/procedures";
 import type { UploadedFile } from "@pi-controller/procedures/upload";
 import { type Clock, type Logger, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { SignedPackage } from "../contract/index.ts";
 import { MAX_PACKAGE_BYTES, type PeerPackage, packVersion, type UpgradeList } from "../contract/index.ts";
 import type { OwnPackages } from "../ports.ts";
 import type { PackageCatalogue } from "./package-catalogue.ts";
-import type { SignedPackage } from "./package-records.ts";
 
 export interface PackageImporterComponents {
   readonly files: FileStore;
@@ -54,7 +54,7 @@ export class PackageImporter {
       ...(bytes === undefined ? {} : { bytes }),
       ...(sha256 === undefined ? {} : { sha256 }),
     };
-    return this.#components.catalogue.put(await this.#store(content, expected), author);
+    return this.#components.catalogue.add(await this.#store(content, expected), author);
   }
 
   /** Asks a node, in the background, to package its installed version. */
@@ -114,7 +114,7 @@ export class PackageImporter {
         await files.fetch(packed, { signal });
         // Read the version from the file, rather than trusting the other node.
         const facts = await packages.read(files.pathOf(packed.sha256));
-        await catalogue.put({ ...packed, ...facts }, author);
+        await catalogue.add({ ...packed, ...facts }, author);
         return;
       }
       if (clock.monotonic() - startedMs > PACKED_WITHIN_MS) {

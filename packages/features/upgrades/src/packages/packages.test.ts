@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Documents, levelStore } from "@pi-controller/document";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryEdits, TestSignatures } from "@pi-controller/feature/testing";
 import { FilesMesh, type FilesNode } from "@pi-controller/files/testing";
 import { readPackage } from "@pi-controller/hosts/package";
 import { writePeerPackage } from "@pi-controller/hosts/testing";
@@ -11,7 +11,6 @@ import { MeshError } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { PackageCatalogue } from "./package-catalogue.ts";
 import { PackageImporter } from "./package-importer.ts";
-import { packageKey, packagesCollection } from "./package-records.ts";
 
 const users = new TestSignatures();
 const author = users.signer("ada");
@@ -45,11 +44,15 @@ describe("Pi-Controller packages in a mesh", () => {
       ...common,
       documents,
       files: store,
-      nodes: { self: id, all: () => [id], isAlive: () => true },
+      nodes: { self: id, all: () => [id], isAlive: () => true, nameOf: String },
       calls,
       signatures: users.forNode(),
-      trust: users,
+      trust: users as never,
+      now: () => common.clock.now(),
+      ownEdits: new MemoryEdits(),
+      confirm: async () => {},
     });
+    await catalogue.store.log.start();
     await catalogue.start();
     const own = {
       read: readPackage,
@@ -58,12 +61,12 @@ describe("Pi-Controller packages in a mesh", () => {
       },
     };
     return {
-      documents,
       store,
       catalogue,
       add: new PackageImporter({ ...common, files: store, catalogue, packages: own, calls }),
       async stop() {
         await catalogue.stop();
+        await catalogue.store.log.stop();
         await documents.stop();
       },
     };
@@ -86,7 +89,7 @@ describe("Pi-Controller packages in a mesh", () => {
     await other?.store.fetch({ sha256, bytes: added?.bytes ?? 0 }, { signal: new AbortController().signal });
     // Listed files survive a cleanup.
     expect(await other?.store.trim(0, () => false)).toEqual([]);
-    await one?.catalogue.delete("0.2.0");
+    await one?.catalogue.delete("0.2.0", author);
     await expect.poll(() => nodes.map(({ store }) => store.has(sha256))).toEqual([false, false]);
   });
 
@@ -95,17 +98,5 @@ describe("Pi-Controller packages in a mesh", () => {
     await expect(upload(0, path)).rejects.toThrow("but got nginx");
     expect(nodes[0]?.store.list()).toEqual([]);
     expect(nodes[0]?.catalogue.all()).toEqual([]);
-  });
-
-  it("are trusted only if a user signed them", async () => {
-    const { path } = writePeerPackage(folder, { version: "0.2.0", processor: "arm64" });
-    await upload(0, path);
-    const { catalogue, documents } = nodes[0] ?? (await startNode(await mesh.start("never")));
-    const [record] = catalogue.all();
-    if (record === undefined) throw new Error("One was added");
-    const forged = { ...record, version: "0.3.0", sha256: "f".repeat(64) };
-    await documents.mesh.collection(packagesCollection).put(packageKey(forged), forged);
-    expect(catalogue.all().map(({ version }) => version)).toEqual(["0.3.0", "0.2.0"]);
-    expect((await catalogue.confirmed()).map(({ version }) => version)).toEqual(["0.2.0"]);
   });
 });

@@ -18,7 +18,7 @@ export interface ReleaseOrigin {
 export type Web = Pick<WebClient, "file" | "text">;
 
 export interface UpdatesPorts extends DeviceRemarksPort {
-  readonly catalogue: Pick<PackageCatalogue, "records" | "store" | "views">;
+  readonly catalogue: Pick<PackageCatalogue, "store" | "views">;
   readonly versions: Pick<NodeVersions, "all" | "selected">;
   readonly meshVersion: Pick<MeshVersion, "advancedBy">;
   /** The version of this process. */

@@ -1,13 +1,15 @@
 import { type StepContext, StepFailure } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
+import type { SignedPackage } from "../contract/index.ts";
 import { explained } from "../machine-upgrade.ts";
-import type { PackageRecord } from "../packages/package-records.ts";
 import type { CheckerComponents } from "./release-checker.ts";
 
 export interface Download {
   readonly url: string;
-  /** The size and hash from the release's description, which the user has signed as a package of the mesh. */
-  readonly record: PackageRecord;
+  /** The size and hash from the release's description. */
+  readonly record: SignedPackage;
+  /** The user's edit that lists it as a package of the mesh. A preview has none. */
+  readonly edit?: unknown;
 }
 
 type Components = Pick<CheckerComponents, "catalogue" | "clock" | "files" | "web">;
@@ -23,7 +25,7 @@ export function downloadPackage(
 ): Promise<void> {
   return explained(async () => {
     if (!components.files.has(download.record.sha256)) await storeFile(components, download, step);
-    await components.catalogue.store(download.record);
+    await components.catalogue.store.log.publish(download.edit);
   });
 }
 

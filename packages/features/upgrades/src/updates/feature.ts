@@ -6,6 +6,7 @@ import { oneOf, stepAction } from "@pi-controller/operations";
 import { type CallContext, endDryRun, implement, withDryRun } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import * as z from "zod";
+import { peerPackages } from "../contract/index.ts";
 import {
   checkFromNode,
   checkUpdates,
@@ -17,7 +18,6 @@ import {
   type UpdateStatus,
 } from "../contract/updates.ts";
 import type { manifest } from "../manifest.ts";
-import { packageRecordSchema } from "../packages/package-records.ts";
 import { settingBackupPart } from "../setting-backup-part.ts";
 import type { UpdatesPorts } from "./components.ts";
 import { type ChosenSource, chosenSourceSchema, describeSource, inputOf, UpdateSetting } from "./setting.ts";
@@ -76,7 +76,7 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
       stepAction({
         name: "upgrades.download",
         isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
-        input: z.object({ url: z.string(), record: packageRecordSchema }),
+        input: z.object({ url: z.string(), record: peerPackages.spec, edit: z.unknown() }),
         run: async (input, step) => (await updates.load()).download(input, step),
       }),
     ],

@@ -1,8 +1,7 @@
 import { packageArchitectureSchema } from "@pi-controller/hosts/contract";
 import type { OperationPlan } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
-import type { PeerPackageView } from "../contract/index.ts";
-import type { SignedPackage } from "../packages/package-records.ts";
+import type { PeerPackageView, SignedPackage } from "../contract/index.ts";
 import { fail, type UpgradePlanOptions, upgradePlan } from "../plan-upgrade.ts";
 import type { Download } from "./download-package.ts";
 import type { ReleaseDescription } from "./release-description.ts";

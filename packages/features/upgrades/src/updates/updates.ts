@@ -6,7 +6,6 @@ import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Rollout } from "../contract/rollout.ts";
 import { checkFromNode, type UpdateStatus } from "../contract/updates.ts";
 import { withDeviceRemarks } from "../device-remarks.ts";
-import type { SignedPackage } from "../packages/package-records.ts";
 import { fail } from "../plan-upgrade.ts";
 import { releaseProblems } from "../problems.ts";
 import { ageWarning, overdueWarning } from "./check-history.ts";
@@ -135,10 +134,7 @@ export class Updates implements Service {
     const { nodes, operations } = this.#components;
     const checker = await this.#required();
     const { missing, upgrade } = await this.#plan(checker, wanted);
-    const downloads = missing.map(({ file, url }) => ({
-      url,
-      record: { ...this.#unsigned(file, call), signature: "" },
-    }));
+    const downloads = missing.map(({ file, url }) => ({ url, record: file }));
     const plan = this.#withDownloads(
       await this.#components.meshVersion.advancedBy(upgrade, wanted),
       downloads,
@@ -167,7 +163,7 @@ export class Updates implements Service {
     // Only the user's node can sign for them, so the records are signed now, and stored after the download.
     const downloads: Download[] = [];
     for (const { file, url } of missing)
-      downloads.push({ url, record: await catalogue.records.sign(this.#unsigned(file, call), call) });
+      downloads.push({ url, record: file, edit: await catalogue.store.prepare(file, call) });
     const plan = await this.#components.meshVersion.advancedBy(upgrade, wanted, call);
     return operations.start(this.#withDownloads(plan, downloads, found.node), call);
   }
@@ -204,10 +200,6 @@ export class Updates implements Service {
 
   #withDownloads(upgrade: OperationPlan, downloads: readonly Download[], id: NodeId): OperationPlan {
     return withDownloads(upgrade, downloads, { id, name: this.#components.nodes.nameOf(id) });
-  }
-
-  #unsigned(file: SignedPackage, { requester }: CallContext): Omit<Download["record"], "signature"> {
-    return { ...file, addedBy: requester.userName, addedAt: new Date(this.#components.now()).toISOString() };
   }
 
   /** This node tries first, so that a user does not depend on what other members say. */

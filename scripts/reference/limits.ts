@@ -46,7 +46,6 @@ import * as historySeries from "../../packages/features/history/src/contract/ser
 import * as historyPeriod from "../../packages/features/history/src/period.ts";
 import * as historyLayout from "../../packages/features/history/src/store/layout.ts";
 import * as images from "../../packages/features/images/src/contract/index.ts";
-import * as imageLibrary from "../../packages/features/images/src/library.ts";
 import * as submissions from "../../packages/features/jobs/src/api/submissions.ts";
 import * as clusterJobs from "../../packages/features/jobs/src/cluster/job-store.ts";
 import * as cronJobs from "../../packages/features/jobs/src/cluster/unsupported.ts";
@@ -239,7 +238,7 @@ export const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, 
     ],
     ["An uploaded container image", bytes(images.MAX_IMAGE_BYTES)],
     ["All container images in a backup", bytes(images.MAX_SAVED_IMAGE_BYTES)],
-    ["Uploaded images, counting each upload of a tag", count(imageLibrary.MAX_IMAGES)],
+    ["Uploaded images, counting each upload of a tag", count(images.MAX_IMAGES)],
   ],
   Apps: [
     ["Files of a Compose app", count(composeApps.MAX_APP_FILES)],

@@ -282,8 +282,9 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
       const architecture = process.arch === "x64" ? "amd64" : process.arch;
       return send("PUT", "images", await tarOf(dockerFiles({ names: ["hello:1.0"], architecture })));
     },
-    whenLapsed: persists,
+    whenLapsed: ends,
     backup: { part: "images" },
+    unsignedAfterRestore: "It has stopped with the revoked node, before the backup",
   },
   package: {
     make: ({ send }) => send("POST", "packages", { source: PACKAGE }),

@@ -26,8 +26,6 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["mqtt-connection", "the MQTT connection's password", "mqtt/src/connection/conflicts.test.ts"],
   ["node-template", "a node template", "templates/src/templates.test.ts"],
   ["package", "a version of a package", "deployments/src/registry/package-conflicts.test.ts"],
-  ["pin-setting", "a pin quota", "pins/src/settings/conflicts.test.ts"],
-  ["pin-setting", "the pin policy", "pins/src/settings/conflicts.test.ts"],
   ["power-protection", "a protection", "power/src/protections.test.ts"],
   ["rule-change", "a rule", "rules/src/changes/splits.test.ts"],
   ["tablet", "a tablet", "views/src/conflicts.test.ts"],
@@ -38,13 +36,19 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
 
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
-  "It is in the resource store, and runs describeKind": ["node-label", "service-offer"],
+  "It is in the resource store, and runs describeKind": [
+    "node-label",
+    "service-offer",
+    "pin-setting",
+    "image",
+    "k3s-release",
+    "mesh-version",
+    "upgrade-package",
+  ],
   "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
   "It is only read from old data": ["device-deletion", "rule-withdrawal"],
   "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
-  "It is an uploaded file, which nobody edits": ["image", "k3s-release", "upgrade-package"],
-  "The next upgrade of all nodes replaces it": ["mesh-version"],
   "It records an act, and is no setting": [
     "backup-deletion",
     "backup-target",

@@ -1,7 +1,5 @@
 import { existsSync } from "node:fs";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { imagesCollection } from "./records.ts";
-import { idOf } from "./signed-images.ts";
 import { ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
@@ -45,13 +43,6 @@ describe("an upload to a mesh without a cluster", () => {
       expect(await archives.find(name)).toBeUndefined();
   });
 
-  it("stays validly signed without its ports", async () => {
-    const records = mesh.node("a").documents.mesh.collection(imagesCollection);
-    for (const { exposedPorts: _dropped, ...record } of records.all())
-      await records.put(idOf(record), record);
-    expect(await imagesAt("a").archives.find("nginx")).toMatchObject({ digest, exposedPorts: [] });
-  });
-
   it("goes only to its keepers and the node that fetches it, until it is deleted", async () => {
     const [user = "", bystander] = NAMES.filter((name) => !holders().includes(name));
     const fetched = imagesAt(user).archives.fetch(digest, signal);
@@ -67,12 +58,10 @@ describe("an upload to a mesh without a cluster", () => {
     await expect(imagesAt(user).archives.fetch(digest, signal)).rejects.toThrow("Upload it again");
   });
 
-  it("is neither found nor fetched without a valid signature", async () => {
-    const records = mesh.node("a").documents.mesh.collection(imagesCollection);
-    const unsigned = { name: "docker.io/library/other:latest", digest: `sha256:${"0".repeat(64)}` };
-    for (const record of records.all()) await records.put(idOf(unsigned), { ...record, ...unsigned });
+  it("is neither found nor fetched while it is under review", async () => {
+    mesh.users.removeAsStolen("ada");
     const { archives } = imagesAt("a");
-    expect(await archives.find("other")).toBeUndefined();
-    await expect(archives.fetch(unsigned.digest, signal)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await expect(archives.find("nginx")).rejects.toThrow("is under review");
+    await expect(archives.fetch(digest, signal)).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 });

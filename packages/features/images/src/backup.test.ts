@@ -8,7 +8,7 @@ import type { TestImage } from "./testing/archives.ts";
 import { ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
 
 const partOf = (mesh: ImageMesh) =>
-  mesh.peer("a").features.images.backupParts[0] as Required<BackupPart<SavedImage[]>>;
+  mesh.peer("a").features.images.backupParts?.[0] as Required<BackupPart<SavedImage[]>>;
 
 const digestsAt = async ({ library }: ImageNode) =>
   (await library.list()).items.filter(({ current }) => current).map(({ digest, name }) => [name, digest]);

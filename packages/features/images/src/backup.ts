@@ -3,14 +3,16 @@ import { Readable } from "node:stream";
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { readFilesThatFit } from "@pi-controller/feature/saved-files";
 import type { CallContext } from "@pi-controller/procedures";
-import { type CatalogImage, ImageCatalog } from "./catalog.ts";
+import type { CatalogImage } from "./catalog.ts";
 import { MAX_SAVED_IMAGE_BYTES } from "./contract/index.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { ImagesComponents } from "./ports.ts";
 import { restoreImage, type SavedImage } from "./records.ts";
 
 async function currentImages(components: ImagesComponents): Promise<CatalogImage[]> {
-  return (await new ImageCatalog(components).read()).images.filter(({ isCurrent }) => isCurrent);
+  return (await components.catalog.read()).images.filter(
+    ({ isConfirmed, isCurrent }) => isCurrent && isConfirmed,
+  );
 }
 
 export async function saveImages(components: ImagesComponents): Promise<SavedImage[] | undefined> {

@@ -1,77 +1,96 @@
-import type { Signer } from "@pi-controller/feature/signing";
+import type { FeatureContext } from "@pi-controller/feature";
+import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import { parseImageReference } from "@pi-controller/kube/images";
-import type { ImagesComponents } from "./ports.ts";
-import { type ImageRecord, imagesCollection, type Upload } from "./records.ts";
-import { type ImageName, idOf } from "./signed-images.ts";
+import { MeshError } from "@pi-controller/schema";
+import { type Upload, uploads } from "./contract/index.ts";
+import { formerImages } from "./migrations/index.ts";
+import { idOf } from "./records.ts";
 
-/** A node that was offline for more deletions than this keeps the older images. */
-const KEPT_DELETIONS = 100;
+export type ImagesContext = ResourceContext & Pick<FeatureContext, "boardOf" | "files" | "rootClient">;
 
-export interface CatalogImage extends ImageName, Upload, Pick<ImageRecord, "exposedPorts"> {
+/** A tag together with one image that was uploaded under it. */
+interface ImageName extends Pick<Upload, "digest" | "name"> {
+  readonly id: string;
+  /** `REPOSITORY@DIGEST`. */
+  readonly pinnedReference: string;
+}
+
+export interface CatalogImage extends ImageName, Upload {
   readonly uploadedAt: string;
+  /** Whether this node has ever verified it. */
+  readonly isAccepted: boolean;
+  /** False while it is under review. */
   readonly isConfirmed: boolean;
-  /** Whether the tag points to this image. */
+  /** Whether the tag points to this image. A review does not move the tag back to an earlier one. */
   readonly isCurrent: boolean;
 }
 
 export interface CatalogContent {
   /** By name, and the latest upload of each first. */
   readonly images: readonly CatalogImage[];
-  /** Only deletions that a user has signed. */
   readonly deleted: readonly ImageName[];
 }
 
-type CatalogComponents = Pick<ImagesComponents, "documents" | "now" | "signedImages">;
+const MAY_UPLOAD = { verb: "create", resource: "images" } as const;
 
-/** The uploads and deletions in the mesh document. Any member can write there, so each needs a user's signature. */
+/** The uploads and deletions, and the tags that follow from them. */
 export class ImageCatalog {
-  readonly #components: CatalogComponents;
+  readonly store: ResourceStore<Upload>;
 
-  constructor(components: CatalogComponents) {
-    this.#components = components;
+  constructor(context: ImagesContext) {
+    this.store = new ResourceStore(context, uploads, {
+      // An upload also deletes the oldest images of its tag.
+      rightsOf: (_name, upload) =>
+        upload ? [MAY_UPLOAD] : { anyOf: [{ ...MAY_UPLOAD, verb: "delete" }, MAY_UPLOAD] },
+      restorable: (upload) =>
+        context.files.holders(upload.file.sha256).length > 0
+          ? upload
+          : "No node has this image any more. Upload it again",
+      displayNameOf: (name) => name.replace(/\/(sha256:.{12}).*$/, " ($1)"),
+      inReview: "stops",
+      // Its own part saves the archives.
+      backup: false,
+      formerly: formerImages,
+    });
+  }
+
+  /** Includes those that this node cannot verify. */
+  uploads(): Upload[] {
+    return this.#entries().map(({ spec }) => spec);
   }
 
   async read(): Promise<CatalogContent> {
-    const { ignored, inEffect } = await this.#components.signedImages.read();
-    const images = [...inEffect, ...ignored].flatMap((change) => {
-      const { changedAt, upload, ...named } = change;
-      const isConfirmed = inEffect.includes(change);
-      return upload === null ? [] : [{ ...named, ...upload, uploadedAt: changedAt, isConfirmed }];
-    });
+    const { store } = this;
+    await store.log.adopt();
+    const images: Omit<CatalogImage, "isCurrent">[] = [];
+    for (const { changedAt: uploadedAt, name, spec } of this.#entries()) {
+      const states = {
+        isAccepted: store.find(name) !== undefined,
+        isConfirmed: !(await store.isUnderReview(name)),
+      };
+      images.push(...namesIn(name).map((named) => ({ ...spec, ...named, ...states, uploadedAt })));
+    }
     images.sort((a, b) => compare(a.name, b.name) || b.sequence - a.sequence || compare(a.digest, b.digest));
-    const currentOf = (tag: string) => images.find(({ isConfirmed, name }) => isConfirmed && name === tag);
+    const currentOf = (tag: string) => images.find(({ isAccepted, name }) => isAccepted && name === tag);
     return {
       images: images.map((image) => ({ ...image, isCurrent: currentOf(image.name) === image })),
-      deleted: inEffect.filter(({ upload }) => upload === null),
+      deleted: store.deletions().flatMap(({ name }) => namesIn(name)),
     };
   }
 
-  /** Replaces the signatures of the uploads that this node has accepted, and changes nothing else. */
-  async renew(signer: Signer): Promise<void> {
-    const { signedImages } = this.#components;
-    for (const change of (await signedImages.read()).inEffect)
-      if (change.upload !== null) await signedImages.renew(change, signer);
+  #entries() {
+    return [
+      ...new Map([...this.store.unverified(), ...this.store.all()].map((each) => [each.name, each])).values(),
+    ];
   }
+}
 
-  /** @param upload null deletes the image. @throws MeshError as `SignedCollection.put` */
-  async put(
-    { digest, exposedPorts = [], name }: Pick<ImageRecord, "digest" | "exposedPorts" | "name">,
-    upload: Upload | null,
-    signer: Signer,
-  ) {
-    const { documents, now, signedImages } = this.#components;
-    const hint = upload !== null && exposedPorts.length > 0 && { exposedPorts };
-    await signedImages.put(
-      { name, digest, changedAt: new Date(now()).toISOString(), upload, ...hint },
-      signer,
-    );
-    const deletions = documents.mesh
-      .collection(imagesCollection)
-      .all()
-      .filter((other) => other.upload === null);
-    for (const old of deletions.toSorted((a, b) => compare(b.changedAt, a.changedAt)).slice(KEPT_DELETIONS))
-      await signedImages.delete(idOf(old));
-  }
+/** @param key `NAME/DIGEST`. @returns nothing unless the name is a normalized tag */
+function namesIn(key: string): ImageName[] {
+  const [name, digest] = [key.slice(0, key.lastIndexOf("/")), key.slice(key.lastIndexOf("/") + 1)];
+  const reference = parseImageReference(name);
+  if (reference?.name !== name || reference.digest !== undefined) return [];
+  return [{ id: idOf({ digest, name }), name, digest, pinnedReference: `${reference.repository}@${digest}` }];
 }
 
 /** The full name of the upload that a typed name means. Podman names its images `localhost/NAME`, and lets users leave the prefix out. */
@@ -81,12 +100,18 @@ export function uploadedName(images: readonly CatalogImage[], text: string): str
     .find((name) => images.some((image) => image.name === name || image.pinnedReference === name));
 }
 
-/** The confirmed image that a typed name resolves to. */
+/** @throws MeshError FAILED_PRECONDITION while it is under review, so that nobody pulls a stranger's image of that name instead */
 export function resolveImage(images: readonly CatalogImage[], text: string): CatalogImage | undefined {
-  const confirmed = images.filter(({ isConfirmed }) => isConfirmed);
-  const name = uploadedName(confirmed, text);
-  return confirmed.find(
+  const accepted = images.filter(({ isAccepted }) => isAccepted);
+  const name = uploadedName(accepted, text);
+  const found = accepted.filter(
     (image) => image.pinnedReference === name || (image.isCurrent && image.name === name),
+  );
+  const confirmed = found.find(({ isConfirmed }) => isConfirmed);
+  if (found.length === 0 || confirmed !== undefined) return confirmed;
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `The image ${name} is under review. Run "pictl apps images renew", or delete it`,
   );
 }
 

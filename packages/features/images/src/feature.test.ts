@@ -1,7 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import type { Image } from "./contract/index.ts";
-import { imagesCollection, type Upload } from "./records.ts";
-import { idOf } from "./signed-images.ts";
+import { type Image, uploads } from "./contract/index.ts";
 import { ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
 
 const TAG = "docker.io/library/app:1";
@@ -10,13 +8,6 @@ const pinned = ({ digest }: Image): string => `docker.io/library/app@${digest}`;
 let mesh: ImageMesh;
 let first: ImageNode;
 let second: ImageNode;
-
-const records = () => mesh.node("first").documents.mesh.collection(imagesCollection);
-
-function forge(digest: string, upload: Upload | null): Promise<void> {
-  const record = { name: TAG, digest, changedAt: new Date(mesh.clock.now()).toISOString(), upload };
-  return records().put(idOf(record), { ...record, signature: "not valid" });
-}
 
 beforeEach(async () => {
   mesh = new ImageMesh();
@@ -111,7 +102,7 @@ describe("an uploaded image", () => {
   });
 
   it("is a problem of a node for as long as that node cannot import it", async () => {
-    const problems = () => mesh.peer("second").features.images.problems.onRequest?.();
+    const problems = () => mesh.peer("second").features.images.problems?.onRequest?.();
     second.k3s.isRunning = false;
     await upload("one");
     await statesBecome("failed", "ready");
@@ -150,7 +141,7 @@ describe("an uploaded image", () => {
   it("is rejected with its whole archive if it would replace a K3s system image", async () => {
     const system = { names: ["rancher/mirrored-pause:3.6"], layer: "other" };
     await expect(first.upload([{ names: ["app:1"] }, system])).rejects.toThrow("is part of K3s");
-    expect([records().all(), first.files.list()]).toEqual([[], []]);
+    expect([(await first.library.list()).items, first.files.list()]).toEqual([[], []]);
   });
 
   it("is found without the prefix that Podman adds", async () => {
@@ -166,26 +157,19 @@ describe("an uploaded image", () => {
     expect(first.files.list()).toEqual([]);
   });
 
-  it("reaches a new node after its uploader was removed, once it is renewed", async () => {
+  it("reaches a new node after its uploader's access was stolen, once it is renewed", async () => {
     await upload("one");
     await statesBecome("ready", "ready");
     mesh.users.removeAsStolen("ada");
     const caller = mesh.users.signer("grace");
     const late = await startInCluster("late");
-    await statesBecome("failed", "ready", "ready");
+    await eventually(async () =>
+      expect((await late.library.list()).items).toMatchObject([{ confirmed: false }]),
+    );
     await expect(late.library.renew(caller)).rejects.toThrow(`never accepted ${TAG}`);
     expect(await late.library.find("app:1")).toBeUndefined();
     await second.library.renew(caller);
     await statesBecome("ready", "ready", "ready");
-  });
-
-  it("is ignored without its uploader's signature", async () => {
-    const file = { sha256: "0".repeat(64), bytes: 1 };
-    const forged = { sequence: 1, file, architectures: ["arm64" as const], by: "ada", keepers: [] };
-    await forge(`sha256:${file.sha256}`, forged);
-    await statesBecome("failed", "failed");
-    expect(await second.library.find("app:1")).toBeUndefined();
-    expect(second.k3s.imported.size).toBe(0);
   });
 });
 
@@ -248,11 +232,21 @@ describe("deleting an image", () => {
     expect((await first.library.list()).items.map(({ name }) => name)).toEqual(["localhost/app:1"]);
   });
 
-  it("removes nothing without a user's signature", async () => {
-    await forge(image.digest, null);
-    // Removals come before imports, so this import shows that the deletion has been seen.
-    await first.upload([{ names: ["other:1"], layer: "two" }]);
-    await statesBecome("ready", "ready");
-    expect(second.k3s.imported.get(TAG)).toBe(image.digest);
+  it("cannot be undone once no node has its archive", async () => {
+    await first.library.delete("app:1", false, mesh.caller());
+    const undoing = () =>
+      mesh.call(
+        uploads.procedures.undo,
+        { name: TAG, digest: image.digest },
+        { context: { isDryRun: true } },
+      );
+    await eventually(() => expect(undoing()).rejects.toThrow("Upload it again"));
+  });
+
+  it("by undoing its upload is refused while a deployment uses it", async () => {
+    mesh.imageUsers = [{ deployment: "shop", image: pinned(image) }];
+    await expect(mesh.call(uploads.procedures.undo, { name: TAG, digest: image.digest })).rejects.toThrow(
+      "shop",
+    );
   });
 });

@@ -1,35 +1,29 @@
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import { withResources } from "@pi-controller/feature/resources";
 import type { SourceFile } from "@pi-controller/hosts";
 import type { UploadedImages } from "@pi-controller/kube/images";
-import { implement } from "@pi-controller/procedures";
+import { implement, withDryRun } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService, Emitter, type Service } from "@pi-controller/runtime";
 import * as z from "zod";
+import { ImageCatalog, type ImagesContext } from "./catalog.ts";
 import {
   deleteImage,
   listImages,
   MAX_SAVED_IMAGE_BYTES,
   renewImages,
   uploadImages,
+  uploads,
 } from "./contract/index.ts";
 import { keepsCopy } from "./keepers.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
-import {
-  imagesCollection,
-  restoreImage,
-  type SavedImage,
-  savedImageSchema,
-  statusCollection,
-} from "./records.ts";
-import { createSignedImages } from "./signed-images.ts";
+import { restoreImage, type SavedImage, savedImageSchema, statusCollection } from "./records.ts";
 
-export interface ImagesFeature
-  extends Required<
-    Pick<Feature, "backupParts" | "problems" | "procedures" | "services" | "signedRecords" | "uploads">
-  > {
+export interface ImagesFeature extends Feature {
+  readonly catalog: ImageCatalog;
   readonly images: UploadedImages;
   /** For Compose apps, whose nodes download only the images that they run. */
   readonly archives: {
@@ -44,20 +38,23 @@ export interface ImagesFeature
 
 /** Container images that users upload once, and that nodes fetch from each other. Its parts are loaded on first use. */
 export function imagesFeature(
-  context: Omit<ImagesComponents, keyof ImagesPorts | "signedImages">,
+  context: ImagesContext,
   ports: ImagesPorts,
   options: ImagesOptions,
 ): ImagesFeature {
-  const signedImages = createSignedImages(context);
-  const components = { ...context, ...ports, signedImages };
+  const catalog = new ImageCatalog(context);
+  const components = { ...context, ...ports, catalog };
   const fetches = new Emitter<void>((error) => context.logger.error({ error }, "Could not report an image"));
   let loaded: Promise<ImageLibrary> | undefined;
   function library(): Promise<ImageLibrary> {
     loaded ??= import("./library.ts").then(({ ImageLibrary }) => new ImageLibrary(components, options));
     return loaded;
   }
-  return {
+  return withResources([catalog.store], {
     procedures: [
+      withDryRun(
+        implement(uploads.procedures.undo, async (input, call) => (await library()).undo(input, call)),
+      ),
       implement(listImages, async () => (await library()).list()),
       implement(renewImages, async (_input, call) => (await library()).renew(call)),
       implement(deleteImage, async ({ force, name }, call) => (await library()).delete(name, force, call)),
@@ -70,16 +67,15 @@ export function imagesFeature(
         (await library()).upload(content, name, call),
       ),
     ],
-    services: [signedImages, nodeImagesService(components, fetches)],
-    problems: { onRequest: async () => (await import("./problems.ts")).imageProblems(context) },
-    signedRecords: [signedImages],
+    services: [nodeImagesService(components, fetches)],
+    problems: { onRequest: async () => (await import("./problems.ts")).imageProblems(components) },
     backupParts: [imagesBackupPart(components)],
     images: { find: async (reference) => (await library()).find(reference) },
     archives: {
       async find(reference) {
         const image = await (await library()).resolve(reference);
         if (image === undefined) return undefined;
-        const { architectures, digest, exposedPorts = [] } = image;
+        const { architectures, digest, exposedPorts } = image;
         return { digest, platforms: architectures.map((name) => `linux/${name}`), exposedPorts };
       },
       async fetch(digest, signal) {
@@ -88,7 +84,8 @@ export function imagesFeature(
         return archive;
       },
     },
-  };
+    catalog,
+  } satisfies ImagesFeature);
 }
 
 function imagesBackupPart(components: ImagesComponents): BackupPart<SavedImage[]> {
@@ -99,7 +96,7 @@ function imagesBackupPart(components: ImagesComponents): BackupPart<SavedImage[]
     stepTitle: "Restore image",
     schema: z.array(savedImageSchema),
     async save() {
-      if (components.documents.mesh.collection(imagesCollection).all().length === 0) return undefined;
+      if (components.catalog.store.all().length === 0) return undefined;
       return (await import("./backup.ts")).saveImages(components);
     },
     compare: async (saved, request) =>
@@ -115,15 +112,15 @@ function imagesBackupPart(components: ImagesComponents): BackupPart<SavedImage[]
 
 /** Protects the images' files from being trimmed, and starts `NodeImages` once this node has or should have an image. */
 function nodeImagesService(components: ImagesComponents, fetches: Pick<Emitter<void>, "on">): Service {
-  const { documents, files, logger, ownNode } = components;
+  const { catalog, documents, files, logger, ownNode } = components;
   return backgroundService("container images", (subscriptions) => {
-    const records = documents.mesh.collection(imagesCollection);
     let loaded: Promise<NodeImages> | undefined;
     let wasInCluster = ownNode.get() !== undefined;
     function update(): void {
       wasInCluster = ownNode.get() !== undefined;
       const isNeeded =
-        records.all().some(({ upload }) => wasInCluster || (upload && keepsCopy(components, upload))) ||
+        (wasInCluster && catalog.store.deletions().length > 0) ||
+        catalog.uploads().some((upload) => wasInCluster || keepsCopy(components, upload)) ||
         documents.own.collection(statusCollection).all().length > 0;
       if (isNeeded)
         loaded ??= import("./node-images.ts").then(({ NodeImages }) => new NodeImages(components));
@@ -133,8 +130,8 @@ function nodeImagesService(components: ImagesComponents, fetches: Pick<Emitter<v
       loaded?.then(use).catch((error: unknown) => logger.error({ error }, "Could not load container images"));
     }
     subscriptions.add(
-      files.keep(({ sha256 }) => records.all().some(({ upload }) => upload?.file.sha256 === sha256)),
-      records.observe(update),
+      files.keep(({ sha256 }) => catalog.uploads().some(({ file }) => file.sha256 === sha256)),
+      catalog.store.observe(update),
       fetches.on(update),
       ownNode.observe(() => {
         if (wasInCluster !== (ownNode.get() !== undefined)) update();

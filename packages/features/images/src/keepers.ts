@@ -1,7 +1,7 @@
 import { rendezvousOrder } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { Upload } from "./contract/index.ts";
 import type { ImagesComponents } from "./ports.ts";
-import type { Upload } from "./records.ts";
 
 export const MIN_COPIES = 3;
 

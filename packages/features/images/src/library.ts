@@ -1,3 +1,4 @@
+import { undo } from "@pi-controller/feature/resources";
 import { requireSigner } from "@pi-controller/feature/signing";
 import type { StoredFile } from "@pi-controller/files";
 import type { SourceFile } from "@pi-controller/hosts";
@@ -10,24 +11,20 @@ import {
 import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type * as z from "zod";
 import { decompressed } from "./archive/compression.ts";
 import { type RepackedImage, repackImages } from "./archive/repack.ts";
 import { invalidArchive } from "./archive/tar.ts";
-import { type CatalogImage, ImageCatalog, resolveImage, uploadedName } from "./catalog.ts";
-import { type ImageList, MAX_IMAGE_BYTES } from "./contract/index.ts";
+import { type CatalogImage, type ImageCatalog, resolveImage, uploadedName } from "./catalog.ts";
+import { type ImageList, MAX_IMAGE_BYTES, MAX_IMAGES, uploads } from "./contract/index.ts";
 import type { ImagesComponents, ImagesOptions } from "./ports.ts";
+import { idOf } from "./records.ts";
 import { affectedDeployments, chooseKeepers, expiredUploads } from "./retention.ts";
 import { isSystemImage } from "./root/index.ts";
 import { spool } from "./spool.ts";
 import { imageView } from "./view.ts";
 
-/** Counts each upload of each tag. */
-export const MAX_IMAGES = 300;
 const MAX_WAITING_UPLOADS = 8;
-
-export type ImageCaller = Pick<CallContext, "signal" | "signIntent"> & {
-  readonly requester: Pick<CallContext["requester"], "userName">;
-};
 
 /** The use cases for images: upload, list, renew and delete. */
 export class ImageLibrary implements UploadedImages {
@@ -43,7 +40,7 @@ export class ImageLibrary implements UploadedImages {
   constructor(components: ImagesComponents, options: ImagesOptions) {
     this.#components = components;
     this.#options = options;
-    this.#catalog = new ImageCatalog(components);
+    this.#catalog = components.catalog;
   }
 
   async find(text: string): Promise<UploadedImage | undefined> {
@@ -88,7 +85,7 @@ export class ImageLibrary implements UploadedImages {
   async upload(
     content: AsyncIterable<Uint8Array>,
     name: string | undefined,
-    caller: ImageCaller,
+    caller: CallContext,
   ): Promise<ImageList> {
     const reference = name === undefined ? undefined : parseName(name);
     if (reference?.digest !== undefined) throw invalidName("must have a tag, not a digest");
@@ -108,9 +105,10 @@ export class ImageLibrary implements UploadedImages {
     return { items: items.filter((image) => image.current && uploaded.includes(image.name)) };
   }
 
-  /** Re-signs the images as the caller, for nodes that joined after an uploader's signature became invalid. */
-  async renew(caller: ImageCaller): Promise<void> {
-    await this.#catalog.renew(caller);
+  /** Signs the images that this node has accepted, and that are under review, as the caller. */
+  async renew(caller: CallContext): Promise<void> {
+    const { store } = this.#catalog;
+    for (const { name } of store.all()) await store.edit(name, (upload) => upload, caller);
     const { images } = await this.#catalog.read();
     const refused = [...new Set(images.filter(({ isConfirmed }) => !isConfirmed).map(({ name }) => name))];
     if (refused.length === 0) return;
@@ -119,22 +117,40 @@ export class ImageLibrary implements UploadedImages {
   }
 
   /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION (a deployment uses it) */
-  async delete(text: string, force: boolean, caller: ImageCaller): Promise<void> {
+  async delete(text: string, force: boolean, caller: CallContext): Promise<void> {
     const { images } = await this.#catalog.read();
     const { name } = parseName(uploadedName(images, text) ?? text);
     const doomed = images.filter((image) => image.name === name || image.pinnedReference === name);
     if (doomed.length === 0) throw new MeshError("NOT_FOUND", `No image ${name} has been uploaded`);
-    const affected = force ? [] : affectedDeployments(doomed, images, await this.#components.imageUsers());
-    if (affected.length > 0) {
-      const message = `These deployments run ${name} or can roll back to it: ${affected.join(", ")}. Use --force to delete it anyway`;
-      throw new MeshError("FAILED_PRECONDITION", message);
-    }
+    if (!force) await this.#requireUnused(name, doomed, images);
     // Oldest first, so that the tag does not fall back to an earlier upload in between.
-    for (const image of doomed.toReversed()) await this.#catalog.put(image, null, caller);
+    for (const image of doomed.toReversed()) await this.#catalog.store.delete(uploads.nameOf(image), caller);
+  }
+
+  /** An undo may delete the image. @throws MeshError FAILED_PRECONDITION if a deployment uses it; as `undo` */
+  async undo(input: z.infer<typeof uploads.procedures.undo.input>, caller: CallContext) {
+    const { images } = await this.#catalog.read();
+    await this.#requireUnused(
+      input.name,
+      images.filter(({ id }) => id === idOf(input)),
+      images,
+    );
+    return undo(this.#catalog.store, { name: uploads.nameOf(input), to: input.to }, caller);
+  }
+
+  async #requireUnused(
+    name: string,
+    doomed: readonly CatalogImage[],
+    images: readonly CatalogImage[],
+  ): Promise<void> {
+    const affected = affectedDeployments(doomed, images, await this.#components.imageUsers());
+    if (affected.length === 0) return;
+    const message = `These deployments run ${name} or can roll back to it: ${affected.join(", ")}. Use --force to delete it anyway`;
+    throw new MeshError("FAILED_PRECONDITION", message);
   }
 
   /** Stores all files before it records any, so that a full disk changes no tag. */
-  async #store(images: readonly RepackedImage[], caller: ImageCaller): Promise<void> {
+  async #store(images: readonly RepackedImage[], caller: CallContext): Promise<void> {
     const { files } = this.#components;
     const stored = new Map<RepackedImage, StoredFile>();
     const isStored = ({ sha256 }: StoredFile) => [...stored.values()].some((file) => file.sha256 === sha256);
@@ -156,7 +172,7 @@ export class ImageLibrary implements UploadedImages {
   async #record(
     name: string,
     { architectures, digest, exposedPorts, file }: RepackedImage & { readonly file: StoredFile },
-    caller: ImageCaller,
+    caller: CallContext,
   ): Promise<void> {
     const earlier = (await this.#catalog.read()).images.filter((image) => image.name === name);
     const upload = {
@@ -168,15 +184,15 @@ export class ImageLibrary implements UploadedImages {
       by: caller.requester.userName,
       keepers: chooseKeepers(this.#components, digest),
     };
-    await this.#catalog.put({ name, digest, exposedPorts: [...exposedPorts] }, upload, caller);
+    await this.#catalog.store.save({ name, digest, ...upload, exposedPorts: [...exposedPorts] }, caller);
     const { images } = await this.#catalog.read();
     for (const old of expiredUploads(name, images, await this.#components.imageUsers()))
-      await this.#catalog.put(old, null, caller);
+      await this.#catalog.store.delete(uploads.nameOf(old), caller);
   }
 }
 
 function checkUpload(images: readonly RepackedImage[], existing: readonly CatalogImage[]): void {
-  let count = existing.filter(({ isConfirmed }) => isConfirmed).length;
+  let count = existing.filter(({ isAccepted }) => isAccepted).length;
   for (const { archive, digest, names } of images) {
     for (const name of names) {
       if (isSystemImage(name)) throw invalidArchive(`${name} is part of K3s, and cannot be replaced`);

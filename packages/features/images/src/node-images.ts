@@ -8,7 +8,7 @@ import {
   Reconciler,
   SingleTimer,
 } from "@pi-controller/runtime";
-import { type CatalogContent, type CatalogImage, ImageCatalog } from "./catalog.ts";
+import type { CatalogContent, CatalogImage } from "./catalog.ts";
 import type { ImageState } from "./contract/index.ts";
 import { keepsCopy } from "./keepers.ts";
 import type { ImagesComponents } from "./ports.ts";
@@ -35,7 +35,6 @@ interface Failure {
 /** Keeps this node's copies, and the images in its K3s, in line with the catalog, and reports their states. */
 export class NodeImages {
   readonly #components: ImagesComponents;
-  readonly #catalog: ImageCatalog;
   readonly #root: ImageClient;
   readonly #statuses: Collection<ImageStatus>;
   readonly #reconciler: Reconciler;
@@ -49,7 +48,6 @@ export class NodeImages {
   constructor(components: ImagesComponents) {
     const { clock, documents } = components;
     this.#components = components;
-    this.#catalog = new ImageCatalog(components);
     this.#root = components.rootClient(imageActions);
     this.#statuses = documents.own.collection(statusCollection);
     this.#timer = new SingleTimer(clock, () => this.trigger());
@@ -73,7 +71,7 @@ export class NodeImages {
 
   async #reconcile(): Promise<void> {
     const { ownNode } = this.#components;
-    const catalog = await this.#catalog.read();
+    const catalog = await this.#components.catalog.read();
     const isInCluster = ownNode.get() !== undefined;
     const wanted = catalog.images.filter((image) => isInCluster || keepsCopy(this.#components, image));
     // Removals come first, because they may free the space that an import needs. One that fails holds up no import.

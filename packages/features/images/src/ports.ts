@@ -1,8 +1,6 @@
-import type { FeatureContext } from "@pi-controller/feature";
-import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { SignedImages } from "./signed-images.ts";
+import type { ImageCatalog, ImagesContext } from "./catalog.ts";
 
 /** A deployment, and an image that it runs or can roll back to. */
 export interface ImageUser {
@@ -23,10 +21,6 @@ export interface ImagesOptions {
   readonly spoolDirectory: string;
 }
 
-export interface ImagesComponents
-  extends ImagesPorts,
-    Pick<FeatureContext, "boardOf" | "calls" | "clock" | "documents" | "files" | "logger">,
-    Pick<FeatureContext, "nodes" | "now" | "random" | "rootClient">,
-    Pick<SignedCollectionComponents, "signatures" | "trust"> {
-  readonly signedImages: SignedImages;
+export interface ImagesComponents extends ImagesPorts, ImagesContext {
+  readonly catalog: ImageCatalog;
 }

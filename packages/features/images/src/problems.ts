@@ -1,18 +1,19 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { ImagesComponents } from "./ports.ts";
-import { imagesCollection, statusCollection } from "./records.ts";
+import { idOf, statusCollection } from "./records.ts";
 
 /** The uploaded images that this node has failed to fetch or import, as one problem, since they mostly share a cause. */
 export function imageProblems({
+  catalog,
   documents,
   nodes,
-}: Pick<ImagesComponents, "documents" | "nodes">): Problem[] {
-  const images = documents.mesh.collection(imagesCollection);
+}: Pick<ImagesComponents, "catalog" | "documents" | "nodes">): Problem[] {
+  const images = new Map(catalog.uploads().map((upload) => [idOf(upload), upload]));
   const statuses = documents.own.collection(statusCollection).all();
   const failures = statuses.flatMap(({ id, reason, sequence, state }) => {
     const image = images.get(id);
-    if (state !== "failed" || image?.upload?.sequence !== sequence) return [];
+    if (state !== "failed" || image?.sequence !== sequence) return [];
     return [asSentence(`${image.name}: ${reason ?? "unknown reason"}`)];
   });
   const [first] = failures;

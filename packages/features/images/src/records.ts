@@ -1,49 +1,17 @@
+import { hash } from "node:crypto";
 import { defineCollection } from "@pi-controller/document";
-import { imageArchitectures } from "@pi-controller/kube/images";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
+import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
-import { imageStates } from "./contract/index.ts";
+import { imageStates, uploads } from "./contract/index.ts";
 
-export const MAX_EXPOSED_PORTS = 32;
-
-const uploadSchema = z.object({
-  /** Counts the uploads of the tag; the highest one is current. Clocks play no part. */
-  sequence: z.int().min(1),
-  file: z.object({ sha256: sha256Schema, bytes: z.int().positive() }),
-  architectures: z.array(z.enum(imageArchitectures)).max(imageArchitectures.length),
-  by: z.string().max(256),
-  /** The nodes that keep a copy even if they are in no cluster. */
-  keepers: z.array(nodeIdSchema).max(8),
-});
-export type Upload = z.infer<typeof uploadSchema>;
-
-const recordSchema = z.object({
-  /** Normalized, with its tag. */
-  name: z.string().max(512),
-  digest: z.string().regex(/^sha256:[0-9a-f]{64}$/),
-  changedAt: timestampSchema,
-  /** Null once a user has deleted the image. */
-  upload: uploadSchema.nullable(),
-  /**
-   * The TCP ports of the image's `EXPOSE` instructions, as a hint. They are not signed, so an invalid list must not
-   * invalidate the record.
-   */
-  exposedPorts: z.array(z.int().min(1).max(65_535)).max(MAX_EXPOSED_PORTS).catch([]).optional(),
-  /** The user's signature over all other fields, except `exposedPorts`. */
-  signature: z.string().max(8_192),
-});
-export type ImageRecord = z.infer<typeof recordSchema>;
-
-/** In the mesh document, one record for each tag and digest, so that concurrent uploads never overwrite each other. */
-export const imagesCollection = defineCollection({
-  name: "images",
-  backup: { part: "images" },
-  schema: recordSchema,
-});
+/** Identifies an image in the nodes' states. Hashed, because a name can be longer than a key. */
+export function idOf({ digest, name }: { readonly digest: string; readonly name: string }): string {
+  return hash("sha256", `${name}@${digest}`).slice(0, 32);
+}
 
 const statusSchema = z.object({
-  /** The key of the image's record. */
+  /** See `idOf`. */
   id: z.string().max(64),
   /** The upload that the state refers to. */
   sequence: z.int(),
@@ -61,7 +29,9 @@ export const statusCollection = defineCollection({
   schema: statusSchema,
 });
 
-export const savedImageSchema = recordSchema.pick({ name: true, digest: true }).extend({
+export const savedImageSchema = z.object({
+  name: uploads.spec.shape.name,
+  digest: uploads.spec.shape.digest,
   /** In base64; left out if it did not fit, or no running node had it. An image with several tags is saved with the first. */
   archive: z.string().optional(),
 });
@@ -70,7 +40,7 @@ export type SavedImage = z.infer<typeof savedImageSchema>;
 export const restoreImage = procedure({
   name: "images.restore",
   summary: "Upload an image from a backup",
-  input: z.strictObject({ name: recordSchema.shape.name, archive: z.string() }),
+  input: z.strictObject({ name: uploads.spec.shape.name, archive: z.string() }),
   output: z.null(),
   right: { verb: "create", resource: "images" },
   changes: "configuration",

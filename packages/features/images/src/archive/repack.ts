@@ -1,6 +1,6 @@
 import type { FileHandle } from "node:fs/promises";
 import { type ImageArchitecture, imageArchitectures, parseImageReference } from "@pi-controller/kube/images";
-import { MAX_EXPOSED_PORTS } from "../records.ts";
+import { MAX_EXPOSED_PORTS } from "../contract/index.ts";
 import { ArchiveFiles, blobPath, describe, jsonBlob, mediaTypes, type PlatformImage } from "./blobs.ts";
 import { readImages } from "./formats.ts";
 import { indexTar, invalidArchive, packTar, type TarEntry } from "./tar.ts";

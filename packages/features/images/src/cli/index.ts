@@ -5,7 +5,14 @@ import {
   type FeatureCli,
   workFailed,
 } from "@pi-controller/cli-kit";
-import { deleteImage, type Image, type ImageList, listImages, uploadImages } from "../contract/index.ts";
+import {
+  deleteImage,
+  type Image,
+  type ImageList,
+  listImages,
+  uploadImages,
+  uploads,
+} from "../contract/index.ts";
 
 const columns: readonly Column<Image>[] = [
   { title: "Name", of: ({ current, name }) => (current ? name : `${name} (replaced)`) },
@@ -44,6 +51,11 @@ const distribution: BackgroundWork<ImageList> = {
   },
 };
 
+const oneUpload = {
+  positional: ["name", "digest"],
+  example: `docker.io/library/my-app:1.0 sha256:${"0123abcd".repeat(8)}`,
+} as const;
+
 export const cli: FeatureCli = {
   nouns: { images: "apps images" },
   commands: [
@@ -51,5 +63,7 @@ export const cli: FeatureCli = {
     command(listImages, { note: (list) => failures(list).join("\n") || null }),
     command(uploadImages, { example: "my-app.tar", waitFor: distribution, problems: failures }),
     command(deleteImage, { example: "my-app:1.0" }),
+    command(uploads.procedures.history, oneUpload),
+    command(uploads.procedures.undo, oneUpload),
   ],
 };

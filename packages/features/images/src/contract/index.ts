@@ -1,7 +1,8 @@
 import { imageArchitectures } from "@pi-controller/kube/images";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
-import { nodeIdSchema, timestampSchema } from "@pi-controller/schema";
+import { nodeIdSchema, sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
 /** The size limit for an upload, and for each uncompressed image in it. The root helper accepts no larger file. */
@@ -46,6 +47,42 @@ export type ImageList = z.infer<typeof imageListSchema>;
 const path = "/api/v2/images";
 const reference = z.string().min(1).max(512);
 
+/** Counts each upload of each tag. */
+export const MAX_IMAGES = 300;
+export const MAX_EXPOSED_PORTS = 32;
+
+/** One for each tag and digest, so that concurrent uploads never overwrite each other. Only an upload saves one. */
+export const uploads = defineResource({
+  kind: "images",
+  noun: "image",
+  limit: MAX_IMAGES,
+  key: ["name", "digest"],
+  spec: z.strictObject({
+    name: reference.describe("The image's full name with its tag, such as docker.io/library/my-app:1.0"),
+    digest: z
+      .string()
+      .regex(/^sha256:[0-9a-f]{64}$/, "must be sha256: and 64 hexadecimal digits")
+      .describe("The image's digest, from pictl apps images list -o wide"),
+    /** Counts the uploads of the tag; the highest one is current. Clocks play no part. */
+    sequence: z.int().min(1),
+    file: z.object({ sha256: sha256Schema, bytes: z.int().positive() }),
+    architectures: z.array(z.enum(imageArchitectures)).max(imageArchitectures.length),
+    by: z.string().max(256),
+    /** The nodes that keep a copy even if they are in no cluster. */
+    keepers: z.array(nodeIdSchema).max(8),
+    /** The TCP ports of the image's `EXPOSE` instructions, as a hint. */
+    exposedPorts: z.array(z.int().min(1).max(65_535)).max(MAX_EXPOSED_PORTS),
+  }),
+  rights: { get: { verb: "list", resource: "images" }, save: { verb: "create", resource: "images" } },
+  verbs: ["history", "undo"],
+  // A name has slashes, so it cannot be in the path.
+  details: {
+    history: { http: { path: `${path}/history` } },
+    undo: { right: { verb: "delete", resource: "images" }, http: { path: `${path}/undo` } },
+  },
+});
+export type Upload = z.infer<typeof uploads.spec>;
+
 export const listImages = procedure({
   name: "images.list",
   summary: "List the uploaded container images, and the nodes that have them",
@@ -76,9 +113,9 @@ export const uploadImages = uploadProcedure({
 
 export const renewImages = procedure({
   name: "images.renew",
-  summary: "Sign the uploaded container images again, so that new nodes accept them",
+  summary: "Sign the uploaded container images again that are under review",
   description:
-    "It is needed after an uploader has changed their password. It covers the images that this node accepts.",
+    "It is needed after an uploader's access was stolen. It covers the images that this node accepts.",
   input: z.strictObject({}),
   output: z.null(),
   right: { verb: "create", resource: "images" },

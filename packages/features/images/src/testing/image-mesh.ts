@@ -3,15 +3,15 @@ import { Readable } from "node:stream";
 import type { FeatureContext } from "@pi-controller/feature";
 import { TestMesh, type TestNode } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
+import type { CallContext } from "@pi-controller/procedures";
 import { Emitter } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { ImageList } from "../contract/index.ts";
 import { type ImagesFeature, imagesFeature } from "../feature.ts";
-import { type ImageCaller, ImageLibrary } from "../library.ts";
+import { ImageLibrary } from "../library.ts";
 import { manifest } from "../manifest.ts";
 import type { ImagesComponents, ImageUser } from "../ports.ts";
 import type { ImageClient } from "../root/index.ts";
-import { createSignedImages } from "../signed-images.ts";
 import { dockerFiles, type TestImage, tarOf } from "./archives.ts";
 // Preloaded: the feature's lazy import takes real time, during which the virtual clock would run ahead.
 import "../node-images.ts";
@@ -29,7 +29,7 @@ export interface ImageNode {
   readonly files: FileStore;
   readonly library: ImageLibrary;
   readonly k3s: K3s;
-  upload(images: readonly TestImage[], caller?: ImageCaller): Promise<ImageList>;
+  upload(images: readonly TestImage[], caller?: CallContext): Promise<ImageList>;
   joinCluster(): void;
 }
 
@@ -79,7 +79,7 @@ export class ImageMesh extends TestMesh<typeof manifest, { readonly images: Imag
   }
 
   #createImages(context: FeatureContext<typeof manifest>, { directory, id, name }: TestNode): Images {
-    const components: Omit<ImagesComponents, "signedImages"> = {
+    const components: Omit<ImagesComponents, "catalog"> = {
       ...context,
       rootClient: () => rootStub(this.#k3sOf(name)),
       ownNode: {
@@ -90,11 +90,9 @@ export class ImageMesh extends TestMesh<typeof manifest, { readonly images: Imag
       imageUsers: async () => this.imageUsers,
     };
     const options = { spoolDirectory: directory };
-    const library = new ImageLibrary(
-      { ...components, signedImages: createSignedImages(components) },
-      options,
-    );
-    return { ...imagesFeature(components, components, options), files: context.files, library };
+    const feature = imagesFeature(components, components, options);
+    const library = new ImageLibrary({ ...components, catalog: feature.catalog }, options);
+    return { ...feature, files: context.files, library };
   }
 }
 

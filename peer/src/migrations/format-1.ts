@@ -11,6 +11,7 @@ import { EditDatabase } from "@pi-controller/feature/resources";
 import { stateIn } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
+import * as mqtt from "@pi-controller/mqtt/migrations";
 import * as nodes from "@pi-controller/nodes/migrations/signed-labels";
 import * as rules from "@pi-controller/rules/migrations";
 import { type Clock, ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
@@ -39,6 +40,7 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
   [manifests.devices, devices],
   [manifests.rules, rules],
   [manifests.alerts, alerts],
+  [manifests.mqtt, mqtt],
   [manifests.backups, backups],
   [manifests.views, views],
   [manifests.roster, nodes],

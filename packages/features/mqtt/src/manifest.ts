@@ -4,13 +4,13 @@ export const manifest = defineManifest({
   name: "mqtt",
   resources: { mqtt: adminOnly },
   stateFiles: {
-    /** The connection that this node has accepted, and its password, encrypted. */
-    connection: {
+    /** The broker's password, encrypted. */
+    password: {
       name: "mqtt-connection",
       backup: { part: "mqtt" },
       whenFull: "refuse",
       isSealed: true,
-      ifLost: "the MQTT connection is fetched from other nodes again",
+      ifLost: "other nodes hand over the MQTT password again",
     },
   },
   vaultSubject: "mqtt",

@@ -1,8 +1,6 @@
-import type { SignedRecord } from "@pi-controller/feature";
-import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
-import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
-import { errorMessage, Reconciler, type Service } from "@pi-controller/runtime";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { errorMessage, Reconciler, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { Bridge } from "./bridge.ts";
 import { AccessCheck } from "./broker/access-check.ts";
@@ -11,7 +9,7 @@ import { connect } from "./broker/connect.ts";
 import { openSession } from "./broker/open-session.ts";
 import { applyChange } from "./connection/apply-change.ts";
 import { outageFindings, setupProblems } from "./connection/connection-problems.ts";
-import { type BrokerAccess, ConnectionStore } from "./connection/connection-store.ts";
+import { type BrokerAccess, type ConnectionStore, currentConnection } from "./connection/connection-store.ts";
 import { hasRole, rightsOnAllDevices, roleRequester } from "./connection/role-requester.ts";
 import type {
   BridgeStatus,
@@ -22,7 +20,7 @@ import type {
 } from "./contract/index.ts";
 import type { LinkAccess } from "./device-link.ts";
 import type { MeshFacts } from "./discovery/publisher.ts";
-import { getBridgeStatus, idleStatus, type Secret } from "./messages.ts";
+import { getBridgeStatus, idleStatus } from "./messages.ts";
 import type { MqttComponents } from "./ports.ts";
 import { Topics } from "./topics.ts";
 
@@ -40,12 +38,16 @@ export class MqttService implements Service {
   readonly #components: MqttComponents;
   readonly #store: ConnectionStore;
   readonly #reconciler: Reconciler;
+  readonly #subscriptions = new Subscriptions();
   #isCaughtUp = false;
   #active:
     | { readonly bridge: Bridge; readonly revision: string; readonly settings: MqttSettings }
     | undefined;
 
-  constructor(components: MqttComponents, options: { readonly onAccess: (access: LinkAccess) => void }) {
+  constructor(
+    components: MqttComponents,
+    options: { readonly onAccess: (access: LinkAccess) => void; readonly store: ConnectionStore },
+  ) {
     this.#components = components;
     this.#reconciler = new Reconciler(components, {
       pass: () => {
@@ -54,29 +56,29 @@ export class MqttService implements Service {
       },
       failureMessage: "Could not apply the MQTT settings",
     });
-    this.#store = new ConnectionStore({ ...components, onChange: () => this.#reconciler.trigger() });
+    this.#store = options.store;
   }
 
-  async start(signal: AbortSignal): Promise<void> {
+  async start(): Promise<void> {
     void this.#components.caughtUp.then(() => {
       this.#isCaughtUp = true;
     });
-    await this.#store.start(signal);
+    const { secret } = this.#store;
+    // It also reports each change of the settings.
+    if (secret !== undefined)
+      this.#subscriptions.add(secret.secrets.observe(() => this.#reconciler.trigger()));
     this.#reconciler.trigger();
   }
 
   async stop(): Promise<void> {
+    this.#subscriptions.end();
     this.#reconciler.stop();
-    await Promise.all([this.#store.stop(), this.#reconciler.settled()]);
+    await this.#reconciler.settled();
     await this.#active?.bridge.stop({ withdraw: false });
   }
 
-  stored(): ReturnType<ConnectionStore["stored"]> {
-    return this.#store.stored();
-  }
-
   connection(): MqttConnection | undefined {
-    const current = this.#store.current();
+    const current = currentConnection(this.#store);
     return (
       current && { ...current.settings, hasPassword: current.lacksPassword || current.password !== undefined }
     );
@@ -85,8 +87,6 @@ export class MqttService implements Service {
   async overview(call: CallContext): Promise<MqttOverview> {
     const { nodes } = this.#components;
     const connection = this.connection() ?? null;
-    call.tell?.({ revision: this.#store.revision });
-    if (connection === null && !(await this.#store.hasRejected())) return { connection, nodes: [] };
     const statuses = await Promise.all(
       nodes
         .all()
@@ -95,9 +95,9 @@ export class MqttService implements Service {
     return { connection, nodes: statuses.toSorted((one, other) => one.name.localeCompare(other.name)) };
   }
 
-  async status(): Promise<BridgeStatus> {
-    const rejection = (await this.#store.hasRejected()) ? UNVERIFIED : null;
-    const current = this.#store.current();
+  status(): BridgeStatus {
+    const rejection = this.#store.isContested() ? UNVERIFIED : null;
+    const current = currentConnection(this.#store);
     if (current === undefined) return idleStatus("off", rejection);
     if (current.lacksPassword) return idleStatus("connecting", NO_PASSWORD);
     const status =
@@ -111,47 +111,25 @@ export class MqttService implements Service {
 
   outageFindings(): Finding[] {
     if (this.#active !== undefined) return outageFindings(this.#active.bridge.status());
-    return outageFindings(idleStatus(this.#store.current() === undefined ? "off" : "connecting"));
+    return outageFindings(idleStatus(currentConnection(this.#store) === undefined ? "off" : "connecting"));
   }
 
-  async setupProblems(): Promise<Problem[]> {
-    return setupProblems(await this.status());
+  setupProblems(): Problem[] {
+    return setupProblems(this.status());
   }
 
   /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED; FAILED_PRECONDITION if the test fails, or for a stale revision */
   async set(change: MqttChange, call: CallContext): Promise<MqttConnection> {
     const { trust } = this.#components;
     for (const right of rightsOnAllDevices(this.#components)) demand(call.requester, right);
-    this.#store.requireRevision(call);
-    const access = applyChange(this.#store.current(), change, {
-      meshName: trust.view.meshName,
-      hasRole: (role) => hasRole(trust.view, role),
-    });
-    endDryRun(call);
-    if (change.skipTest !== true) await this.#test(access);
-    await this.#store.set(access, call);
-    call.tell?.({ revision: this.#store.revision });
-    return { ...access.settings, hasPassword: access.password !== undefined };
-  }
-
-  /** @throws MeshError NOT_FOUND */
-  async delete(call: CallContext): Promise<void> {
-    if (this.#store.current() === undefined && !(await this.#store.hasRejected())) {
-      throw new MeshError("NOT_FOUND", "There is no MQTT connection");
-    }
-    await this.#store.set(undefined, call);
-  }
-
-  signedRecords(): Promise<readonly SignedRecord[]> {
-    return this.#store.signedRecords();
-  }
-
-  conflicts(): Promise<readonly Conflict[]> {
-    return this.#store.conflicts();
-  }
-
-  secretFor(digest: string): Secret {
-    return this.#store.secretFor(digest);
+    const mesh = { meshName: trust.view.meshName, hasRole: (role: string) => hasRole(trust.view, role) };
+    const update = async () => {
+      const access = applyChange(currentConnection(this.#store), change, mesh);
+      if (change.skipTest !== true && call.isDryRun !== true) await this.#test(access);
+      return { ...access.settings, brokerPassword: access.password ?? null };
+    };
+    await this.#store.edit("mqtt", update, call);
+    return this.connection() as MqttConnection;
   }
 
   async #test(access: BrokerAccess): Promise<void> {
@@ -187,7 +165,7 @@ export class MqttService implements Service {
   }
 
   #linkAccess(): LinkAccess {
-    const current = this.#store.current();
+    const current = currentConnection(this.#store);
     if (current === undefined) return "none";
     return current.lacksPassword ? "pending" : { settings: current.settings, password: current.password };
   }
@@ -195,7 +173,7 @@ export class MqttService implements Service {
   async #switchBridge(): Promise<void> {
     const { trust } = this.#components;
     const active = this.#active;
-    const next = this.#store.current();
+    const next = currentConnection(this.#store);
     if (active?.revision === next?.revision) return;
     this.#active = undefined;
     await active?.bridge.stop({

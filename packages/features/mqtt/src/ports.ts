@@ -1,5 +1,7 @@
 import type { DeviceDirectory, MeshAlarms } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
+import type { ResourceContext } from "@pi-controller/feature/resources";
+import type { SecretsContext } from "@pi-controller/feature/secrets";
 import type { Requester } from "@pi-controller/procedures";
 import type { Access } from "@pi-controller/schema";
 import type { manifest } from "./manifest.ts";
@@ -37,20 +39,6 @@ export interface MqttPorts {
 }
 
 export type MqttComponents = MqttPorts &
-  Pick<
-    FeatureContext<typeof manifest>,
-    | "boardOf"
-    | "calls"
-    | "caughtUp"
-    | "clock"
-    | "documents"
-    | "logger"
-    | "network"
-    | "nodes"
-    | "now"
-    | "random"
-    | "roster"
-    | "signatures"
-    | "state"
-    | "trust"
-  >;
+  ResourceContext &
+  SecretsContext &
+  Pick<FeatureContext<typeof manifest>, "boardOf" | "roster" | "state">;

@@ -27,13 +27,7 @@ export function applyChange(
   mesh: ChangeContext,
 ): BrokerAccess {
   const settings = mergeSettings(current?.settings, change, mesh.meshName);
-  if (!mesh.hasRole(settings.role))
-    throw invalid("role", `must be an existing role, but ${settings.role} was not found`);
-  if (settings.caCertificate !== undefined) {
-    if (!brokerAddress(settings.url).isTls)
-      throw invalid("caCertificate", "requires a URL that starts with mqtts://");
-    parseCertificate(settings.caCertificate);
-  }
+  checkSettings(settings, mesh.hasRole);
   if (
     change.brokerPassword === undefined &&
     current !== undefined &&
@@ -48,6 +42,16 @@ export function applyChange(
     throw invalid("userName", "is required with a password");
   }
   return { settings, password };
+}
+
+/** @throws MeshError INVALID_ARGUMENT, naming the field */
+export function checkSettings(settings: MqttSettings, hasRole: ChangeContext["hasRole"]): void {
+  if (!hasRole(settings.role))
+    throw invalid("role", `must be an existing role, but ${settings.role} was not found`);
+  if (settings.caCertificate === undefined) return;
+  if (!brokerAddress(settings.url).isTls)
+    throw invalid("caCertificate", "requires a URL that starts with mqtts://");
+  parseCertificate(settings.caCertificate);
 }
 
 function mergeSettings(before: MqttSettings | undefined, change: MqttChange, meshName: string): MqttSettings {
@@ -66,7 +70,7 @@ function mergeSettings(before: MqttSettings | undefined, change: MqttChange, mes
 }
 
 /** Otherwise somebody who may change the connection could have the stored password sent to a server of their own. */
-function isSameLogin(one: MqttSettings, other: MqttSettings): boolean {
+export function isSameLogin(one: MqttSettings, other: MqttSettings): boolean {
   return (
     one.url === other.url && one.userName === other.userName && one.caCertificate === other.caCertificate
   );

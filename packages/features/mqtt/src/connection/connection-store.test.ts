@@ -1,133 +1,129 @@
-import { TestMesh } from "@pi-controller/feature/testing";
-import { serveMethod } from "@pi-controller/mesh";
-import { backgroundService } from "@pi-controller/runtime";
+import { hash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
+import { withResources } from "@pi-controller/feature/resources";
+import { signRecord } from "@pi-controller/feature/signing";
+import { stateMap } from "@pi-controller/feature/state";
+import { applyAll, restoreRequest, TestMesh } from "@pi-controller/feature/testing";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
-import { settings } from "../bridge.fixture.ts";
+import * as z from "zod";
+import { settings as defaults } from "../bridge.fixture.ts";
+import { type MqttSpec, mqttConnection } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import { CONNECTION, type ConnectionRecord, connectionCollection, secretMethod } from "../messages.ts";
-import { type BrokerAccess, ConnectionStore } from "./connection-store.ts";
+import { migrate } from "../migrations/index.ts";
+// Preloaded, because the virtual clock does not wait for imports.
+import "./apply-change.ts";
+import { connectionStore, currentConnection } from "./connection-store.ts";
 
-const access = { settings: { ...settings, userName: "pis" }, password: "hunter2" };
+const settings = { ...defaults, role: "operator", userName: "pis" };
+const spec = { ...settings, brokerPassword: "hunter2" };
 
-/** Starts the node `a`, and sets the connection there. */
-async function meshWithConnection() {
-  /** The nodes that answer with a wrong password. */
-  const liars = new Set<string>();
+async function start() {
   const mesh = new TestMesh({
     manifests: [manifest],
-    features(context, { node }) {
-      const store = new ConnectionStore({
+    features(context) {
+      const store = connectionStore({
         ...context,
         seeing: (name) => ({ verb: "get", resource: "devices", name }),
         operating: (name) => ({ verb: "update", resource: "device-controls", name }),
-        onChange() {},
       });
-      const answer = ({ digest }: { digest: string }) =>
-        liars.has(node.name) ? { salt: "", password: "wrong" } : store.secretFor(digest);
-      const server = backgroundService("passwords", (subscriptions) => {
-        subscriptions.add(serveMethod(context.network, secretMethod, answer));
-      });
-      const service = {
-        name: "mqtt",
-        start: (signal: AbortSignal) => store.start(signal),
-        stop: () => store.stop(),
-      };
-      return { mqtt: { store, services: [service, server] } };
+      return { mqtt: withResources([store], { store }) };
     },
   });
-  const store = (name: string) => mesh.peer(name).features.mqtt.store;
-  const set = (next: BrokerAccess | undefined) => mesh.run(store("a").set(next, mesh.caller()));
-  await mesh.add("a");
-  await set(access);
-  const records = mesh.node("a").documents.mesh.collection(connectionCollection);
-  const record = () => records.get(CONNECTION) as ConnectionRecord;
-  async function join(name: string): Promise<ConnectionStore> {
-    await mesh.add(name);
+  await mesh.add("a", "b");
+  const storeAt = (at: string) => mesh.peer(at).features.mqtt.store;
+  async function save(at: string, next: MqttSpec | undefined): Promise<void> {
+    await mesh.run(storeAt(at).edit("mqtt", () => next, mesh.caller({ at })));
     await mesh.clock.advance(5_000);
-    return store(name);
   }
-  return { join, liars, mesh, record, records, set, store };
+  return { mesh, save, read: (at: string) => currentConnection(storeAt(at)) };
 }
 
+describeKind(mqttConnection, async () => ({
+  mesh: (await start()).mesh,
+  specs: [spec, { ...spec, baseTopic: "one" }, { ...spec, baseTopic: "two" }],
+}));
+
 describe("the MQTT connection", () => {
-  it("reaches a node that joins later, without putting the password in the document", async () => {
-    const { join, record } = await meshWithConnection();
-    expect((await join("b")).current()).toMatchObject({ ...access, lacksPassword: false });
-    expect(JSON.stringify(record())).not.toContain(access.password);
-  });
-
-  it("is kept and passed on by later nodes while the first node is off", async () => {
-    const { join, mesh, store } = await meshWithConnection();
-    await join("b");
-    mesh.powerOff("a");
-    await mesh.restart("b");
-    await join("c");
-    await mesh.clock.advance(10_000);
-    expect([store("b").current(), store("c").current()]).toMatchObject([access, access]);
-  });
-
-  it("retries fetching the password after receiving a wrong one", async () => {
-    const { join, liars, mesh } = await meshWithConnection();
-    liars.add("a");
-    const b = await join("b");
-    expect(b.current()).toMatchObject({ password: undefined, lacksPassword: true });
-    liars.clear();
-    await mesh.clock.advance(10_000);
-    expect(b.current()?.password).toBe(access.password);
-  });
-
-  it("survives a restart without any other node", async () => {
-    const { mesh, store } = await meshWithConnection();
-    await mesh.restart("a");
-    expect(store("a").current()).toMatchObject(access);
-  });
-
-  it("ignores and reports a record that no user has signed", async () => {
-    const { mesh, record, records, store } = await meshWithConnection();
-    const forged = { ...access.settings, url: "mqtt://thief" };
-    await records.put(CONNECTION, { ...record(), version: record().version + 1, settings: forged });
-    await mesh.clock.advance(1_000);
-    expect(await store("a").hasRejected()).toBe(true);
-    expect(store("a").current()).toMatchObject(access);
-  });
-
-  it.each(["mqtt", "devices", "device-controls"])(
-    "ignores a record whose signer has no rights on %s",
-    async (denied) => {
-      const { join, mesh } = await meshWithConnection();
-      mesh.users.setRights("ada", ({ resource }) => resource !== denied);
-      const b = await join("b");
-      expect(await b.hasRejected()).toBe(true);
-      expect(b.current()).toBeUndefined();
-    },
-  );
-
-  it("reaches a new node with its password once a lapsed signature is renewed", async () => {
-    const { join, mesh } = await meshWithConnection();
-    mesh.users.removeAsStolen("ada");
-    const b = await join("b");
-    const [listed] = await b.signedRecords();
-    expect(listed?.description).toBe("MQTT connection to broker with the role family");
-    await listed?.renew(mesh.caller({ user: "bea" }));
+  it("has its password on every node", async () => {
+    const { mesh, read, save } = await start();
+    await save("a", spec);
+    await mesh.add("c", "d", "e");
     await mesh.clock.advance(5_000);
-    expect(b.current()).toMatchObject(access);
+    expect([..."abcde"].map((at) => read(at)?.password)).toEqual(Array(5).fill("hunter2"));
   });
 
-  it("stays removed when a member writes the old record back", async () => {
-    const { mesh, record, records, set, store } = await meshWithConnection();
-    const old = record();
-    await set(undefined);
-    await records.put(CONNECTION, old);
-    await mesh.clock.advance(1_000);
-    expect(record().settings).toBeNull();
-    expect(store("a").current()).toBeUndefined();
-    expect(() => store("a").secretFor(String(old.secretDigest))).toThrow("does not have");
+  it("loses its password when a save leaves that out and names another broker", async () => {
+    const { read, save } = await start();
+    await save("a", spec);
+    await save("b", { ...settings, url: "mqtt://thief" });
+    expect(read("a")).toMatchObject({ password: undefined, lacksPassword: false });
   });
 
-  it("can be changed while the clock is in 1970", async () => {
-    const { mesh, set, store } = await meshWithConnection();
-    mesh.setTime(0);
-    await set({ ...access, password: "new" });
-    expect(store("a").current()?.password).toBe("new");
+  it.each(["mqtt", "devices", "device-controls"])("cannot be set without rights on %s", async (denied) => {
+    const { mesh, save } = await start();
+    mesh.users.setRights("ada", ({ resource }) => resource !== denied);
+    await expect(save("a", spec)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  });
+
+  it("stays removed against a later edit on the other side of a split", async () => {
+    const { mesh, read, save } = await start();
+    await save("a", spec);
+    mesh.partition(["b"]);
+    await save("a", undefined);
+    await save("b", { ...spec, baseTopic: "pis" });
+    mesh.heal();
+    await mesh.clock.advance(5_000);
+    expect(read("b")).toBeUndefined();
+  });
+});
+
+describe("the MQTT connection of 0.4.0", () => {
+  const secret = { salt: "c2FsdA==", password: "hunter2" };
+  const secretDigest = hash("sha256", JSON.stringify([secret.salt, secret.password]));
+  const oldFormat = stateMap(z.unknown());
+
+  async function signedRecord(mesh: Awaited<ReturnType<typeof start>>["mesh"]) {
+    const fields = { secretDigest, settings, version: 7 };
+    const digest = hash("sha256", canonicalJson({ kind: "mqtt connection", ...fields }));
+    return { ...fields, signature: await signRecord(mesh.caller(), digest) };
+  }
+
+  it("keeps its password, and gives that to a node without it", async () => {
+    const { mesh, read } = await start();
+    const context = mesh.peer("a").contextOf(manifest);
+    await mesh.stop("a");
+    await context.state
+      .open("password", oldFormat)
+      .set("connection", { record: await signedRecord(mesh), secret });
+    await migrate(context);
+    await mesh.start("a");
+    await mesh.clock.advance(5_000);
+    expect(read("b")).toMatchObject({ settings, password: "hunter2" });
+  });
+
+  it("is ignored if a member has changed its broker", async () => {
+    const { mesh, read } = await start();
+    const forged = { ...(await signedRecord(mesh)), settings: { ...settings, url: "mqtt://thief" } };
+    const records = mesh.node("a").documents.mesh.collection({ name: "mqtt", schema: z.looseObject({}) });
+    await records.put("connection", forged);
+    await mesh.clock.advance(5_000);
+    expect([read("b"), mesh.peer("b").features.mqtt.store.isContested()]).toEqual([undefined, true]);
+  });
+
+  it.each([
+    [[{ digest: secretDigest, content: btoa(JSON.stringify(secret)) }], "hunter2"],
+    [[], undefined],
+  ])("is restored from a backup with the secrets %j", async (secrets, password) => {
+    const { mesh, read } = await start();
+    const [part] = mesh.peer("a").features.mqtt.backupParts ?? [];
+    const saved = part?.schema.parse({ ...settings, hasPassword: true, secretDigest });
+    const request = restoreRequest(
+      { calls: mesh.peer("a").dispatcher, context: mesh.caller() },
+      {},
+      { secrets },
+    );
+    await mesh.run(applyAll((await part?.compare?.(saved, request))?.differences));
+    expect(read("a")).toMatchObject({ settings, password, lacksPassword: false });
   });
 });

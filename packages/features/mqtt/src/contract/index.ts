@@ -1,4 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import {
   formatHostPort,
   nodeIdSchema,
@@ -94,6 +95,21 @@ export type MqttNodeStatus = z.infer<typeof mqttNodeStatusSchema>;
 
 const path = "/api/v2/mqtt";
 
+export const mqttConnection = defineResource({
+  kind: "mqtt",
+  noun: "MQTT connection",
+  key: [],
+  limit: 1,
+  spec: z.strictObject({ ...mqttSettingsSchema.shape, brokerPassword: credentialSchema.nullish() }),
+  secret: "brokerPassword",
+  page: "home-assistant",
+  verbs: ["delete", "history", "undo"],
+  details: {
+    delete: { summary: "Disconnect from the MQTT broker, and remove all entities from Home Assistant" },
+  },
+});
+export type MqttSpec = z.infer<typeof mqttConnection.spec>;
+
 export const getMqtt = procedure({
   name: "mqtt.get",
   summary: "Show the connection to the MQTT broker, and its status on each node",
@@ -144,14 +160,4 @@ export const setMqtt = procedure({
 });
 export type MqttChange = z.infer<typeof setMqtt.input>;
 
-export const deleteMqtt = procedure({
-  name: "mqtt.delete",
-  summary: "Disconnect from the MQTT broker, and remove all entities from Home Assistant",
-  input: z.strictObject({}),
-  output: z.null(),
-  right: { verb: "delete", resource: "mqtt" },
-  changes: "configuration",
-  errors: ["NOT_FOUND"],
-  isRevised: true,
-  http: { method: "DELETE", path },
-});
+export const deleteMqtt = mqttConnection.procedures.delete;

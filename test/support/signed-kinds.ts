@@ -201,7 +201,7 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
         url: `http://127.0.0.1:${sinkPort}/home`,
         paused: true,
       }),
-    whenLapsed: staysEverywhere,
+    whenLapsed: persists,
     backup: { part: "alerts" },
   },
   "mqtt-connection": {

@@ -6,7 +6,6 @@ import { kindsTestedElsewhere, signedKinds } from "../../support/signed-kinds.ts
 
 /** One row for each part. The files are in packages/features. */
 const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])[] = [
-  ["alert-channel", "an alert channel's destination", "alerts/src/channels/conflicts.test.ts"],
   ["app", "an app's record", "apps/src/registry/conflicts.test.ts"],
   ["backup-schedule", "the backup schedule", "backups/src/schedule-conflicts.test.ts"],
   ["clock-policy", "the clock policy", "nodes/src/mesh-setting.test.ts"],
@@ -23,7 +22,6 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["location", "the location", "nodes/src/mesh-setting.test.ts"],
   ["log-forwarding", "log forwarding", "logs/src/forwarding/conflicts.test.ts"],
   ["mesh-address", "the virtual address", "mesh-address/src/records.test.ts"],
-  ["mqtt-connection", "the MQTT connection's password", "mqtt/src/connection/conflicts.test.ts"],
   ["node-template", "a node template", "templates/src/templates.test.ts"],
   ["package", "a version of a package", "deployments/src/registry/package-conflicts.test.ts"],
   ["power-protection", "a protection", "power/src/protections.test.ts"],
@@ -37,6 +35,8 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It is in the resource store, and runs describeKind": [
+    "alert-channel",
+    "mqtt-connection",
     "node-label",
     "service-offer",
     "pin-setting",

@@ -1,19 +1,14 @@
-import type { FeatureContext } from "@pi-controller/feature";
 import { Reconciler, repeat, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
-import { ChannelEditor } from "./channels/channel-editor.ts";
-import { ChannelStore, recordDigest, type StoredChannel } from "./channels/channel-store.ts";
-import { holderProof } from "./channels/destination.ts";
-import { channelHolders } from "./channels/holders.ts";
+import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
 import type { Alert, CustomAlert, LastingAlarm, TestResult } from "./contract/index.ts";
-import type { manifest } from "./manifest.ts";
 import type { AlertsContext, AlertsPorts } from "./ports.ts";
 import { AlertSender } from "./queue/alert-sender.ts";
 import { AlertState } from "./queue/alert-state.ts";
 import { emptyJournal, enqueue, merge, type QueuedAlert } from "./queue/journal.ts";
 import { publishAddress, withLinks } from "./queue/links.ts";
 import type { Transport } from "./queue/transport.ts";
-import { channelsCollection, type Method } from "./records.ts";
+import type { Method } from "./records.ts";
 import { answer, asker, type Handlers } from "./requests.ts";
 import { ConditionWatch } from "./sources/condition-watch.ts";
 import { ProblemConditions } from "./sources/conditions.ts";
@@ -25,15 +20,15 @@ import { Outages } from "./sources/outages.ts";
 import { Reminders } from "./sources/reminders.ts";
 import { mentionsTrouble, Removals } from "./sources/removals.ts";
 import { KIT_USED } from "./sources/security-alerts.ts";
-import { channelsFormat, queueFormat } from "./state-files.ts";
+import { queueFormat } from "./state-files.ts";
 import { AlertViews } from "./views.ts";
 
 const TICK_MS = 2_000;
-/** How often missing holders are added, and unverified records are retried. */
+/** How often the address of the web UI is published. */
 const UPKEEP_MS = 10_000;
 
 export interface AlertingComponents extends AlertsContext, AlertsPorts {
-  readonly state: FeatureContext<typeof manifest>["state"];
+  readonly store: ChannelStore;
   /** @param stopped aborts when the service stops */
   readonly delivery: (stopped: AbortSignal) => Transport;
 }
@@ -49,8 +44,6 @@ interface Worker {
 /** Connects the parts of alerting. It runs on every node of a mesh that has a channel. */
 export class Alerting implements Service {
   readonly name = "alerts";
-  readonly editor: ChannelEditor;
-  readonly store: ChannelStore;
   readonly views: AlertViews;
   readonly #parts;
   readonly #problems: ProblemConditions;
@@ -72,21 +65,9 @@ export class Alerting implements Service {
       ask: asker(components, signal),
       transport: withLinks(components, components.delivery(signal)),
     };
-    const store = new ChannelStore({
-      ...base,
-      file: components.state.open("channels", channelsFormat),
-      restore: (lost, call) => this.editor.restore(lost, call),
-    });
     const state = new AlertState({ ...base, file: components.state.open("queue", queueFormat) });
-    const holders = channelHolders({ ...base, store });
     const departures = new DepartureTracker({ ...base, state });
-    this.#parts = {
-      ...base,
-      store,
-      state,
-      holders,
-      departures,
-    };
+    this.#parts = { ...base, state, departures };
     this.#problems = new ProblemConditions(this.#parts);
     this.#removals = new Removals(components);
     this.#lasting = new LastingAlarms(this.#parts);
@@ -98,22 +79,19 @@ export class Alerting implements Service {
       // It is triggered every UPKEEP_MS anyway.
       retry: false,
     });
-    this.store = store;
-    this.editor = new ChannelEditor(this.#parts);
     this.views = new AlertViews(this.#parts);
   }
 
   async start(): Promise<void> {
-    const { caughtUp, clock, documents, findings, logger, observeEvents, state, store } = this.#parts;
+    const { caughtUp, clock, findings, logger, observeEvents, state, store } = this.#parts;
     const onError = (error: unknown) => logger.warn({ error }, "Could not check for alerts");
-    await store.settings.load();
     await state.load();
     this.#subscriptions.add(
       observeEvents((event) => this.#onEvent(event)),
       // Deferred, so that an alert never delays an output.
       findings.observe(() => this.#urgentCheck.ensure(0)),
       this.#urgentCheck,
-      documents.mesh.collection(channelsCollection).observe(() => this.#upkeep.trigger()),
+      store.resources.observe(() => this.#upkeep.trigger()),
       repeat(clock, TICK_MS, () => this.#tick(), onError),
       repeat(clock, UPKEEP_MS, () => this.#upkeep.trigger(), onError),
     );
@@ -132,12 +110,6 @@ export class Alerting implements Service {
       ...[...this.#workers.values()].map(({ alertSender }) => alertSender.stop()),
     ]);
     await this.#parts.state.close();
-  }
-
-  /** Resolves once this node knows every channel that its copy of the mesh document has. */
-  async caughtUp(): Promise<void> {
-    const { records } = this.store.settings;
-    if (records.unverified().length > 0) await records.reconcile();
   }
 
   /**
@@ -190,18 +162,12 @@ export class Alerting implements Service {
     return this.#lasting.raisedKeys();
   }
 
-  /** @returns the node that sends for this channel now, if any is alive. @throws MeshError NOT_FOUND */
-  senderOf(name: string): NodeId | undefined {
-    const { holders, nodes, store } = this.#parts;
-    return holders.of(store.get(name)).find((node) => nodes.isAlive(node));
-  }
-
   /** Sends a test message from this node. @throws MeshError NOT_FOUND; FAILED_PRECONDITION unless it is a holder */
   async test(name: string): Promise<TestResult> {
     const { nodes, store } = this.#parts;
     const channel = store.get(name);
     const sender = nodes.nameOf(nodes.self);
-    if (channel.secret === undefined) {
+    if (channel.destination === undefined) {
       throw new MeshError(
         "FAILED_PRECONDITION",
         `${sender} does not have the secret for ${name} yet. Try again`,
@@ -211,8 +177,8 @@ export class Alerting implements Service {
       sender,
       problem: await this.#workerOf(channel).alertSender.test(
         channel,
-        channel.secret.destination,
-        store.decode(channel.record).displayName ?? undefined,
+        channel.destination,
+        channel.record.displayName,
       ),
     };
   }
@@ -225,26 +191,12 @@ export class Alerting implements Service {
   }
 
   readonly #handlers: Handlers = {
-    "alerts.vouch": ({ name, secretDigest = "" }) => {
-      const channel = this.store.settings.get(name);
-      return {
-        hasSecret: this.store.settings.secretWith(name, secretDigest) !== undefined,
-        digest: channel === undefined ? null : recordDigest(channel.record),
-        proof: channel?.secret === undefined ? null : holderProof(channel.secret, this.#parts.nodes.self),
-      };
-    },
-    "alerts.hand-over": async ({ record, secret }, from) => {
-      if (await this.#parts.holders.receive(from, record, secret)) return {};
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        "This node cannot verify the channel, or has a newer version of it",
-      );
-    },
+    "alerts.ping": () => ({}),
     "alerts.sync": ({ channel: id, journal }, from) => {
-      const { holders, nodes, state } = this.#parts;
+      const { nodes, state, store } = this.#parts;
       const channel = this.#held(id);
       // Only holders can know what was delivered.
-      const offered = holders.of(channel).includes(from)
+      const offered = store.holdersOf(channel).includes(from)
         ? journal
         : { ...emptyJournal, waiting: journal.waiting, dropped: journal.dropped };
       state.updateJournal(id, (own) => merge(own, offered, nodes.all()));
@@ -255,7 +207,9 @@ export class Alerting implements Service {
   };
 
   #held(id: string): StoredChannel {
-    const channel = this.store.all().find(({ record, secret }) => record.id === id && secret !== undefined);
+    const channel = this.#parts.store
+      .all()
+      .find(({ destination, record }) => record.id === id && destination !== undefined);
     if (channel === undefined)
       throw new MeshError("FAILED_PRECONDITION", "This node does not have the channel's secret");
     return channel;
@@ -270,7 +224,9 @@ export class Alerting implements Service {
       device: (name) => devices.get(name),
     });
     if (alert === undefined) return;
-    const channels = store.all().filter(({ secret }) => secret !== undefined || event.source === nodes.self);
+    const channels = store
+      .all()
+      .filter(({ destination }) => destination !== undefined || event.source === nodes.self);
     this.#raise(alert, channels, { ignoresTopics: event.type === KIT_USED });
   }
 
@@ -278,9 +234,7 @@ export class Alerting implements Service {
   #raise(alert: QueuedAlert, channels: readonly StoredChannel[], { ignoresTopics = false } = {}): string[] {
     const records = channels.map(({ record }) => record);
     const wanting = records.filter(
-      (record) =>
-        !record.paused &&
-        (ignoresTopics || this.store.decode(record).topics.some((each) => each === alert.topic)),
+      (record) => !record.paused && (ignoresTopics || record.topics.some((each) => each === alert.topic)),
     );
     for (const { id } of wanting) this.#parts.state.updateJournal(id, (journal) => enqueue(journal, [alert]));
     this.#expedite();
@@ -289,7 +243,7 @@ export class Alerting implements Service {
 
   #expedite(): void {
     if (!this.#isCaughtUp) return;
-    for (const channel of this.store.all()) this.#workerOf(channel).alertSender.expedite(channel);
+    for (const channel of this.#parts.store.all()) this.#workerOf(channel).alertSender.expedite(channel);
   }
 
   #tick(): void {
@@ -318,13 +272,11 @@ export class Alerting implements Service {
   }
 
   #watchConditions(): void {
-    const { findings, holders, store } = this.#parts;
+    const { findings, store } = this.#parts;
     const conditions = [...this.#problems.of(findings.current()), ...this.#lasting.conditions()];
     for (const channel of store.all()) {
-      const own = conditions.filter(({ isMeshWide }) => !isMeshWide || channel.secret !== undefined);
-      this.#workerOf(channel).conditions.tick(store.decode(channel.record), own, () =>
-        holders.isFirst(channel),
-      );
+      const own = conditions.filter(({ isMeshWide }) => !isMeshWide || channel.destination !== undefined);
+      this.#workerOf(channel).conditions.tick(channel.record, own, () => store.isSender(channel));
     }
     this.#lasting.prune();
     this.#expedite();
@@ -342,11 +294,9 @@ export class Alerting implements Service {
   }
 
   async #keepUp(): Promise<void> {
-    const { holders, state, store } = this.#parts;
-    const { records } = store.settings;
-    await records.reconcile();
-    await holders.announce();
-    const isComplete = records.unverified().length === 0;
+    const { state, store } = this.#parts;
+    await store.resources.log.adopt();
+    const isComplete = store.resources.log.unverified().length === 0;
     const channels = store.all();
     const isGone = (id: string) => !channels.some(({ record }) => record.id === id);
     for (const id of [...this.#workers.keys()].filter(isGone)) {
@@ -355,7 +305,6 @@ export class Alerting implements Service {
     }
     // A channel that could not be verified yet may be the one that a queue belongs to.
     if (isComplete) for (const id of state.channels().filter(isGone)) state.forgetChannel(id);
-    await holders.rebalance();
     await publishAddress(this.#parts);
   }
 }

@@ -111,7 +111,7 @@ describe("the daily quota", () => {
   const mail = { kind: "email", port: 587, security: "starttls", from: "pi@example.org" } as const;
   const to = ["ada@example.org", "bea@example.org"];
   const held = (destination: Destination) =>
-    ({ record: { kind: destination.kind }, secret: { destination } }) as StoredChannel;
+    ({ record: { kind: destination.kind }, destination }) as StoredChannel;
 
   it.each<[string, Destination, number]>([
     [

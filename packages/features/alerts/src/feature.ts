@@ -1,58 +1,43 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { LostEdits } from "@pi-controller/feature/lost-edits";
+import { withResources } from "@pi-controller/feature/resources";
 import { backgroundService, Reconciler } from "@pi-controller/runtime";
-import type { AlertingComponents } from "./alerting.ts";
-import { alertsBackupPart } from "./backup-part.ts";
+import type { Alerting } from "./alerting.ts";
+import { ChannelStore } from "./channels/channel-store.ts";
 import type { AlertSender, AlertsContext, AlertsPorts } from "./ports.ts";
 import { alertProcedures, type LazyAlerting } from "./procedures.ts";
-import { CHANNEL_KIND, channelsCollection, holdingsCollection, METHODS } from "./records.ts";
+import { METHODS } from "./records.ts";
 import { EarlyEvents } from "./sources/early-events.ts";
 
 export type AlertsFeature = Feature & AlertSender;
 
-/** Tells users by ntfy, webhook or email when something fails. Nothing is loaded until the mesh has a channel. */
-export function alertsFeature(
-  context: AlertsContext & Pick<AlertingComponents, "state">,
-  ports: AlertsPorts,
-): AlertsFeature {
-  const { documents, network } = context;
+/** Tells users by ntfy, webhook or email when something fails. Only the store is loaded until the mesh has a channel. */
+export function alertsFeature(context: AlertsContext, ports: AlertsPorts): AlertsFeature {
   const earlyEvents = new EarlyEvents(ports, context.nodes.self);
-  const service = new LazyService("alerts", async () => {
+  const store = new ChannelStore(context, async (name) => (await service.load()).views.channel(name));
+  const service: LazyService<Alerting> = new LazyService("alerts", async () => {
     const { openAlerting } = await import("./open-alerting.ts");
     return openAlerting({
       ...context,
       ...ports,
+      store,
       observeEvents: (listener) => earlyEvents.observe(listener),
     });
   });
-  const channels = () => documents.mesh.collection(channelsCollection);
-  const lostEdits = new LostEdits(context, channelsCollection);
-  const isUsed = () =>
-    service.loaded !== undefined ||
-    channels()
-      .all()
-      .some(({ verb }) => verb !== "delete") ||
-    lostEdits.open().length > 0 ||
-    // This node may have been away when a channel was deleted, and still have its secret.
-    documents.own.collection(holdingsCollection).all().length > 0;
   const alerting: LazyAlerting = {
-    async load() {
-      const loaded = await service.load();
-      await loaded.caughtUp();
-      return loaded;
+    load: () => service.load(),
+    async loadIfUsed() {
+      await store.resources.log.adopt();
+      return store.all().length > 0 ? service.load() : service.loaded;
     },
-    loadIfUsed: async () => (isUsed() ? alerting.load() : undefined),
   };
   const loader = backgroundService("alert channels", async (subscriptions) => {
     const starter = new Reconciler(context, {
-      async pass() {
-        if (isUsed()) await service.load();
-      },
+      pass: async () => void (await alerting.loadIfUsed()),
       failureMessage: "Could not start alerts",
     });
     subscriptions.add(
-      channels().observe(() => starter.trigger()),
+      store.resources.observe(() => starter.trigger()),
       () => starter.stop(),
     );
     starter.trigger();
@@ -60,25 +45,13 @@ export function alertsFeature(
     await earlyEvents.stop();
   });
   for (const method of METHODS) {
-    network.handle(method, async (request) => (await service.load()).answer(method, request));
+    context.network.handle(method, async (request) => (await service.load()).answer(method, request));
   }
 
-  return {
-    procedures: alertProcedures(alerting, context),
+  return withResources([store.resources], {
+    procedures: alertProcedures(alerting, store, context),
     storageServices: [earlyEvents],
     services: [service, loader],
-    signedRecords: [
-      {
-        kind: CHANNEL_KIND,
-        list: async () => (await alerting.loadIfUsed())?.store.settings.records.list() ?? [],
-      },
-    ],
-    conflicts: async () => (await alerting.loadIfUsed())?.store.settings.records.conflicts() ?? [],
-    backupParts: [
-      alertsBackupPart(alerting, (listener) =>
-        documents.own.collection(holdingsCollection).observe(listener),
-      ),
-    ],
     problems: {
       async onRequest() {
         const { channelProblems } = await import("./channel-problems.ts");
@@ -92,5 +65,5 @@ export function alertsFeature(
     raise: async (alarm) => (await alerting.loadIfUsed())?.raise(alarm),
     clear: async (key, reason, detail) => (await alerting.loadIfUsed())?.clear(key, reason, detail),
     raisedKeys: async () => (await alerting.loadIfUsed())?.raisedKeys() ?? [],
-  };
+  } satisfies AlertsFeature);
 }

@@ -8,11 +8,11 @@ export const manifest = defineManifest({
     "alert-messages": { operator: ["*"], automation: ["create"] },
   },
   stateFiles: {
-    /** The channels, with the secrets of those that this node sends for, encrypted. */
-    channels: {
+    /** The destinations of the channels that this node sends for, encrypted. */
+    destinations: {
       name: "alert-channels",
       backup: { part: "alerts" },
-      ifLost: "alert channels are fetched from other nodes again, or need their destinations entered again",
+      ifLost: "the destinations of alert channels come from other nodes again, or have to be entered again",
       whenFull: "refuse",
       isSealed: true,
     },

@@ -1,9 +1,12 @@
 import type { DeviceDirectory } from "@pi-controller/device-model";
-import type { KnownNodes, MeshContext, UserSignatures } from "@pi-controller/feature";
+import type { FeatureContext } from "@pi-controller/feature";
 import type { ProblemSource } from "@pi-controller/feature/problems";
+import type { ResourceContext } from "@pi-controller/feature/resources";
+import type { SecretsContext } from "@pi-controller/feature/secrets";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { MeshEvent, NodeId } from "@pi-controller/schema";
 import type { CustomAlert, LastingAlarm } from "./contract/index.ts";
+import type { manifest } from "./manifest.ts";
 
 /** The port through which rules send alerts. */
 export interface AlertSender {
@@ -52,14 +55,9 @@ export interface NodeFacts {
 }
 
 export interface AlertsContext
-  extends Pick<
-    MeshContext,
-    "calls" | "caughtUp" | "clock" | "logger" | "network" | "newId" | "now" | "random" | "timeZone" | "trust"
-  > {
-  readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
-  readonly nodes: KnownNodes;
-  readonly membership: Pick<MeshContext["membership"], "stateOf">;
+  extends ResourceContext,
+    SecretsContext,
+    Pick<FeatureContext<typeof manifest>, "newId" | "state" | "timeZone"> {
   /** `get` throws NOT_FOUND for a member that is not in the roster yet. */
   readonly roster: { get(id: NodeId): { readonly value: NodeFacts } };
-  readonly signatures: Pick<UserSignatures, "problemOf" | "wasAccepted">;
 }

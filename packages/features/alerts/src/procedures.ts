@@ -1,23 +1,8 @@
-import {
-  type CallContext,
-  type Implementation,
-  implement,
-  procedure,
-  withDryRun,
-} from "@pi-controller/procedures";
+import { type Implementation, implement, procedure, withDryRun } from "@pi-controller/procedures";
 import { MeshError, nodeIdSchema } from "@pi-controller/schema";
 import type { Alerting } from "./alerting.ts";
-import {
-  type ChannelView,
-  createChannel,
-  deleteChannel,
-  getChannel,
-  listAlerts,
-  listChannels,
-  sendAlert,
-  testChannel,
-  updateChannel,
-} from "./contract/index.ts";
+import type { ChannelStore } from "./channels/channel-store.ts";
+import { createChannel, listAlerts, sendAlert, testChannel, updateChannel } from "./contract/index.ts";
 import type { AlertsContext } from "./ports.ts";
 
 export interface LazyAlerting {
@@ -39,43 +24,34 @@ const testFromNode = procedure({
 
 export function alertProcedures(
   alerting: LazyAlerting,
+  store: ChannelStore,
   { calls, nodes }: Pick<AlertsContext, "calls" | "nodes">,
 ): readonly Implementation[] {
   return [
     implement(listAlerts, async () => ({
       items: (await (await alerting.loadIfUsed())?.views.alerts()) ?? [],
     })),
-    implement(listChannels, async () => ({
-      items: (await (await alerting.loadIfUsed())?.views.channels()) ?? [],
-    })),
-    implement(getChannel, async ({ name }, call) => {
-      const loaded = await alerting.loadIfUsed();
-      if (loaded === undefined) throw new MeshError("NOT_FOUND", `Alert channel ${name} not found`);
-      return withRevision(loaded, name, call);
-    }),
     withDryRun(
       implement(createChannel, async (input, call) => {
-        const { editor, views } = await alerting.load();
-        await editor.create(input, call);
+        await (await import("./channels/channel-editor.ts")).addChannel(store, input, call);
         call.tell?.({ target: input.name });
-        return views.channel(input.name);
+        return store.resources.answer(input.name, call);
       }),
     ),
     withDryRun(
       implement(updateChannel, async (input, call) => {
-        const loaded = await alerting.load();
-        await loaded.editor.update(input, call);
-        return withRevision(loaded, input.name, call);
+        await (await import("./channels/channel-editor.ts")).changeChannel(store, input, call);
+        return store.resources.answer(input.name, call);
       }),
     ),
-    withDryRun(
-      implement(deleteChannel, async ({ name }, call) => (await alerting.load()).editor.delete(name, call)),
-    ),
     implement(testChannel, async ({ name }, call) => {
-      const loaded = await alerting.load();
-      const node = loaded.senderOf(name);
+      await store.resources.log.adopt();
+      const node = store.senderOf(store.get(name));
       if (node !== undefined) return calls.call(testFromNode, { name, node }, call);
-      return { sender: nodes.nameOf(nodes.self), problem: loaded.views.whyUnreachable(name) };
+      return {
+        sender: nodes.nameOf(nodes.self),
+        problem: (await alerting.load()).views.whyUnreachable(name),
+      };
     }),
     implement(testFromNode, async ({ name }) => (await alerting.load()).test(name)),
     implement(sendAlert, async (alert) => {
@@ -92,9 +68,4 @@ export function alertProcedures(
       return { channels: queued.channels };
     }),
   ];
-}
-
-function withRevision({ store, views }: Alerting, name: string, call: CallContext): Promise<ChannelView> {
-  call.tell?.({ revision: store.settings.records.revisionOf(name) });
-  return views.channel(name);
 }

@@ -1,11 +1,9 @@
 import { answerRequest, askPeer, type PeerInput, type PeerOutput, peerMethods } from "@pi-controller/mesh";
-import { type NodeId, sha256Schema, ulidSchema } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
-import { secretSchema } from "./channels/destination.ts";
-import { channelNameSchema } from "./contract/index.ts";
 import type { AlertsContext } from "./ports.ts";
 import { journalSchema, reportSchema } from "./queue/journal.ts";
-import { channelRecordSchema, type Method } from "./records.ts";
+import type { Method } from "./records.ts";
 
 /** Above a full journal of the longest alerts. */
 const MAX_PAYLOAD_BYTES = 4 * 1024 * 1024;
@@ -13,27 +11,15 @@ const LIMITS = { maxRequestBytes: MAX_PAYLOAD_BYTES, maxResponseBytes: MAX_PAYLO
 
 const requests = peerMethods(
   {
-    /** Asks which version of a channel a node trusts, and for its `holderProof` if it has the secret. */
-    "alerts.vouch": {
-      input: z.object({ name: channelNameSchema, secretDigest: sha256Schema.optional() }),
-      output: z.object({
-        digest: sha256Schema.nullable(),
-        proof: sha256Schema.nullable(),
-        /** Whether it has the secret with `secretDigest`, which may be that of a lost edit. */
-        hasSecret: z.boolean().optional(),
-      }),
-    },
-    "alerts.hand-over": {
-      input: z.object({ record: channelRecordSchema, secret: secretSchema }),
-      output: z.object({}),
-    },
+    /** Tells whether a node can be reached, whatever the membership says. */
+    "alerts.ping": { input: z.object({}), output: z.object({}) },
     /** Exchanges journals with a holder. */
     "alerts.sync": {
-      input: z.object({ channel: ulidSchema, journal: journalSchema }),
+      input: z.object({ channel: z.string().max(512), journal: journalSchema }),
       output: z.object({ journal: journalSchema, isSending: z.boolean(), isFailing: z.boolean() }),
     },
     "alerts.report": {
-      input: z.object({ channel: ulidSchema, withAlerts: z.boolean() }),
+      input: z.object({ channel: z.string().max(512), withAlerts: z.boolean() }),
       output: reportSchema,
     },
   } satisfies Record<Method, unknown>,

@@ -2,7 +2,7 @@ import type { NodeId } from "@pi-controller/schema";
 import type { ChannelHealth } from "./channel-problems.ts";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
 import { formatOf } from "./channels/destination.ts";
-import type { ChannelHolders } from "./channels/holders.ts";
+
 import type { Alert, AlertView, ChannelView } from "./contract/index.ts";
 import type { AlertsContext } from "./ports.ts";
 import type { AlertState } from "./queue/alert-state.ts";
@@ -10,8 +10,7 @@ import { byTime, MAX_RECENT, type Report, reportOf } from "./queue/journal.ts";
 import type { Ask } from "./requests.ts";
 
 export interface AlertViewsComponents extends Pick<AlertsContext, "nodes"> {
-  readonly store: Pick<ChannelStore, "all" | "decode" | "get">;
-  readonly holders: Pick<ChannelHolders, "isFirst" | "of">;
+  readonly store: ChannelStore;
   readonly state: Pick<AlertState, "journal">;
   readonly ask: Ask;
 }
@@ -22,10 +21,6 @@ export class AlertViews {
 
   constructor(components: AlertViewsComponents) {
     this.#components = components;
-  }
-
-  channels(): Promise<ChannelView[]> {
-    return Promise.all(this.#components.store.all().map((channel) => this.#view(channel)));
   }
 
   /** @throws MeshError NOT_FOUND */
@@ -54,40 +49,39 @@ export class AlertViews {
   }
 
   health(): ChannelHealth[] {
-    const { holders, nodes, store } = this.#components;
+    const { nodes, store } = this.#components;
     return store.all().map((channel) => {
-      const { name, paused } = channel.record;
-      const common = { name, paused, displayName: store.decode(channel.record).displayName ?? undefined };
-      const senders = holders.of(channel);
+      const { displayName, name, paused } = channel.record;
+      const common = { name, paused, displayName };
+      const senders = store.holdersOf(channel);
       if (!senders.some((node) => nodes.isAlive(node))) {
         return { ...common, problem: this.whyUnreachable(name), downHolders: senders };
       }
-      const problem = holders.isFirst(channel) ? this.ownReport(channel, false).problem : null;
+      const problem = store.isSender(channel) ? this.ownReport(channel, false).problem : null;
       return { ...common, problem, downHolders: [] };
     });
   }
 
   /** Explains why no node can send for a channel. @throws MeshError NOT_FOUND */
   whyUnreachable(name: string): string {
-    const { holders, nodes, store } = this.#components;
-    const names = holders.of(store.get(name)).map((node) => nodes.nameOf(node));
+    const { nodes, store } = this.#components;
+    const names = store.holdersOf(store.get(name)).map((node) => nodes.nameOf(node));
     return names.length === 0
       ? "No node has this channel's secret any more. Enter the destination again"
       : `None of the nodes that have this channel's secret are responding: ${names.join(", ")}`;
   }
 
   /** What this node knows about a channel's deliveries. */
-  ownReport({ record, secret }: StoredChannel, withAlerts: boolean): Report {
+  ownReport({ destination, record }: StoredChannel, withAlerts: boolean): Report {
     return {
       ...reportOf(this.#components.state.journal(record.id), withAlerts),
-      format: formatOf(secret?.destination),
+      format: formatOf(destination),
     };
   }
 
   async #view(channel: StoredChannel): Promise<ChannelView> {
-    const { holders, nodes, store } = this.#components;
-    const { displayName, topics } = store.decode(channel.record);
-    const { delaySeconds, kind, name, paused, to } = channel.record;
+    const { nodes, store } = this.#components;
+    const { delaySeconds, displayName, kind, name, paused, to, topics } = channel.record;
     const unreachable = this.whyUnreachable(name);
     const report = await this.#report(channel, false);
     const { deliveredMs, problem, waitingCount } = report ?? {
@@ -104,14 +98,14 @@ export class AlertViews {
       state: paused ? "paused" : health,
       waiting: waitingCount,
       deliveredAt: deliveredMs === null ? null : new Date(deliveredMs).toISOString(),
-      senders: holders.of(channel).map(sender),
+      senders: store.holdersOf(channel).map(sender),
     };
   }
 
   /** From the first holder that answers, since that one sends and so knows first. */
   async #report(channel: StoredChannel, withAlerts: boolean): Promise<Report | undefined> {
-    const { ask, holders, nodes } = this.#components;
-    for (const node of holders.of(channel)) {
+    const { ask, nodes, store } = this.#components;
+    for (const node of store.holdersOf(channel)) {
       if (node === nodes.self) return this.ownReport(channel, withAlerts);
       if (!nodes.isAlive(node)) continue;
       const report = await ask(node, "alerts.report", { channel: channel.record.id, withAlerts });

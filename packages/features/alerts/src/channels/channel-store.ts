@@ -1,120 +1,107 @@
-import { hash } from "node:crypto";
-import { canonicalJson } from "@pi-controller/document";
-import { SecretSettings } from "@pi-controller/feature/secret-settings";
-import type { StateMap } from "@pi-controller/feature/state";
-import type { CallContext } from "@pi-controller/procedures";
-import { shuffle } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
-import * as z from "zod";
-import { deleteChannel } from "../contract/index.ts";
-import { decodeChannel } from "../migrations/old-channels.ts";
+import { PLACEHOLDER } from "@pi-controller/feature/escrow";
+import { ResourceStore, secretDigestOf } from "@pi-controller/feature/resources";
+import { secretsFormat } from "@pi-controller/feature/secrets";
+import { fieldError, type NodeId } from "@pi-controller/schema";
+import { alertChannels, type ChannelSpec, type ChannelView, type Destination } from "../contract/index.ts";
+import { formerChannels } from "../migrations/old-channels.ts";
 import type { AlertsContext } from "../ports.ts";
-import { CHANNEL_KIND, type ChannelRecord, channelRecordSchema, channelsCollection } from "../records.ts";
-import type { Ask } from "../requests.ts";
-import { type Secret, secretDigest, secretSchema } from "./destination.ts";
 
-export const storedChannelSchema = z.object({
-  record: channelRecordSchema,
-  secret: secretSchema.optional(),
-  lostSecrets: z.array(secretSchema).optional(),
-});
-/** A channel that this node trusts. It has the secret if this node is a holder. */
-export type StoredChannel = z.infer<typeof storedChannelSchema>;
-
-/** So that one hostile member cannot introduce a channel, unless it is the only other one. */
-const WITNESSES_NEEDED = 2;
-const WITNESSES_ASKED = 8;
-
-export interface ChannelStoreComponents extends AlertsContext {
-  readonly file: StateMap<StoredChannel>;
-  readonly ask: Ask;
-  /** Saves a lost edit again. */
-  readonly restore: (lost: ChannelRecord, call: CallContext) => Promise<void>;
+export interface ChannelRecord extends Omit<ChannelSpec, "destination"> {
+  /** The key of its journal. */
+  readonly id: string;
+  readonly secretDigest: string;
 }
 
-/** The digest that the user signs. */
-export function recordDigest({
-  lineage: _lineage,
-  unsigned: _unsigned,
-  ...record
-}: Omit<ChannelRecord, "signature">): string {
-  return hash("sha256", canonicalJson({ ...record, signature: "", purpose: "alert channel" }));
+/** A channel that this node trusts. It has the destination if this node is a holder. */
+export interface StoredChannel {
+  readonly record: ChannelRecord;
+  readonly destination: Destination | undefined;
 }
 
-/** This node's own copy of the channels. The mesh document only carries them, because any member can write there. */
+/** No name below `invalid` resolves (RFC 6761). */
+const NOWHERE = `${PLACEHOLDER}.invalid`;
+
+/** The channels, and the nodes that have their destinations. */
 export class ChannelStore {
-  /** Includes deleted channels. */
-  readonly settings: SecretSettings<ChannelRecord, Secret>;
-  readonly #documents: AlertsContext["documents"];
+  readonly resources: ResourceStore<ChannelSpec, ChannelView>;
+  readonly #nodes: AlertsContext["nodes"];
+  /** The senders ask several times a second, and opening a destination parses it. */
+  #all: readonly StoredChannel[] | undefined;
 
-  constructor(components: ChannelStoreComponents) {
-    this.#documents = components.documents;
-    const { calls, file } = components;
-    const contentOf = (record: ChannelRecord) => {
-      const { delaySeconds, displayName, kind, paused, to, topics } = this.decode(record);
-      const destination = `secret ${record.secretDigest.slice(0, 8)}`;
-      return { kind, displayName: displayName ?? undefined, destination, to, topics, delaySeconds, paused };
-    };
-    this.settings = new SecretSettings(components, {
-      kind: CHANNEL_KIND,
-      collection: channelsCollection,
-      file,
-      digestOf: recordDigest,
-      digestOfSecret: secretDigest,
-      // Saving an old record unchanged gives it another digest.
-      revisedPartOf: contentOf,
-      keyOf: ({ name }) => name,
-      rightsOf: ({ verb }) => [{ verb, resource: "alerts" }],
-      isDeletion: ({ verb }) => verb === "delete",
-      isVouchedFor: (record) => isWitnessed(components, record),
-      describe: ({ kind, name, verb }) =>
-        verb === "delete" ? `Deletion of the alert channel ${name}` : `Alert channel ${name} (${kind})`,
-      removerOf: ({ name }) =>
-        this.all().some(({ record }) => record.name === name)
-          ? (call) => calls.call(deleteChannel, { name }, call)
-          : undefined,
-      conflicts: {
-        contentOf,
-        pageOf: () => "alerts",
-        restorerOf: (lost) => (lost.verb === "delete" ? undefined : (call) => components.restore(lost, call)),
+  /** @param show describes a channel with the state of its deliveries */
+  constructor(context: AlertsContext, show: (name: string) => Promise<ChannelView>) {
+    this.#nodes = context.nodes;
+    this.resources = new ResourceStore<ChannelSpec, ChannelView>(context, alertChannels, {
+      check,
+      // A node cannot tell a creation from a change by the edit alone.
+      rightsOf: (_name, spec) =>
+        spec === undefined
+          ? [{ verb: "delete", resource: "alerts" }]
+          : { anyOf: (["update", "create"] as const).map((verb) => ({ verb, resource: "alerts" })) },
+      // Whoever reads the previous destination must not get alerts again.
+      isCautious: (spec, before) => before !== undefined && secretDigestOf(spec) !== secretDigestOf(before),
+      // A backup of 0.4.0 may have the recipients only inside the destination.
+      restorable: (spec) => {
+        const current = this.resources.find(spec.name)?.spec;
+        return spec.to.length === 0 && current?.kind === spec.kind ? { ...spec, to: current.to } : spec;
       },
+      show: ({ name }) => show(name),
+      describe: ({ kind, name }) => `Alert channel ${name} (${kind})`,
+      secret: { context, file: context.state.open("destinations", secretsFormat), placeholder },
+      backup: { name: "alerts" },
+      formerly: formerChannels(context.documents.mesh),
     });
+    const forget = () => void (this.#all = undefined);
+    this.resources.observe(forget);
+    this.resources.secret?.secrets.observe(forget);
   }
 
-  /** The channels that exist, in order of name. */
+  /** In order of name. */
   all(): readonly StoredChannel[] {
-    return this.settings
-      .all()
-      .filter(({ record }) => record.verb !== "delete")
-      .sort((a, b) => (a.record.name < b.record.name ? -1 : 1));
-  }
-
-  /** See `decodeChannel`. */
-  decode(record: ChannelRecord): ChannelRecord {
-    return decodeChannel(record, this.#documents.mesh);
+    const { resources } = this;
+    this.#all ??= resources.all().map(({ id, spec }) => ({
+      record: { ...spec, id, secretDigest: secretDigestOf(spec) ?? "" },
+      destination: resources.secret?.reveal(spec).destination,
+    }));
+    return this.#all;
   }
 
   /** @throws MeshError NOT_FOUND */
   get(name: string): StoredChannel {
-    const channel = this.all().find(({ record }) => record.name === name);
-    if (channel === undefined) throw new MeshError("NOT_FOUND", `Alert channel ${name} not found`);
-    return channel;
+    const { id } = this.resources.require(name);
+    return this.all().find(({ record }) => record.id === id) as StoredChannel;
+  }
+
+  /** The members that have the destination, alive or not. They send in this order. */
+  holdersOf({ record }: StoredChannel): readonly NodeId[] {
+    return this.resources.secret?.holdersOf(record) ?? [];
+  }
+
+  /** The first holder that is alive. */
+  senderOf(channel: StoredChannel): NodeId | undefined {
+    return this.holdersOf(channel).find((node) => this.#nodes.isAlive(node));
+  }
+
+  isSender(channel: StoredChannel): boolean {
+    return this.senderOf(channel) === this.#nodes.self;
   }
 }
 
-/**
- * A signature lapses when the node that made it is removed. Its replacement must still be able to send, so it trusts
- * members that verified the record in time.
- */
-async function isWitnessed(
-  { ask, nodes, random }: ChannelStoreComponents,
-  record: ChannelRecord,
-): Promise<boolean> {
-  const digest = recordDigest(record);
-  const others = nodes.all().filter((node) => node !== nodes.self);
-  const alive = others.filter((node) => nodes.isAlive(node));
-  const asked = shuffle(random, alive).slice(0, WITNESSES_ASKED);
-  const answers = await Promise.all(asked.map((node) => ask(node, "alerts.vouch", { name: record.name })));
-  const witnesses = answers.filter((answer) => answer?.digest === digest).length;
-  return witnesses > 0 && witnesses >= Math.min(WITNESSES_NEEDED, others.length);
+function check(spec: ChannelSpec, before: ChannelSpec | undefined): ChannelSpec {
+  const { destination, kind } = spec;
+  const kept = secretDigestOf(spec) === undefined ? before : undefined;
+  if ((destination ?? kept ?? spec).kind !== kind)
+    throw fieldError(
+      "Invalid alert channel: destination",
+      "destination",
+      `must be that of a ${kind} channel`,
+    );
+  if (destination === undefined) return { ...spec, to: (kept ?? spec).to };
+  return { ...spec, to: destination.kind === "email" ? destination.to : [] };
+}
+
+function placeholder({ kind, to }: ChannelSpec): Destination {
+  if (kind !== "email") return { kind, url: `https://${NOWHERE}/alerts` };
+  const from = `nobody@${NOWHERE}`;
+  return { kind, host: NOWHERE, port: 587, security: "starttls", from, to: to.length > 0 ? to : [from] };
 }

@@ -1,11 +1,7 @@
-import { encodeJson } from "@pi-controller/mesh";
-import { rendezvousOrder } from "@pi-controller/runtime";
-import { describe, expect, it, vi } from "vitest";
-import { alertsBackupPart } from "../backup-part.ts";
-import type { ChannelUpdate } from "../contract/index.ts";
-import { channelsCollection, holdingsCollection } from "../records.ts";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
+import { describe, expect, it } from "vitest";
+import { alertChannels, type ChannelSpec } from "../contract/index.ts";
 import { meshWithChannel, SECRET_URL } from "../testing/alerts.fixture.ts";
-import { recordDigest } from "./channel-store.ts";
 import { toDestination } from "./destination.ts";
 
 const holdersOf = (mesh: Awaited<ReturnType<typeof meshWithChannel>>) =>
@@ -14,27 +10,23 @@ const holdersOf = (mesh: Awaited<ReturnType<typeof meshWithChannel>>) =>
     .filter(({ hasSecret }) => hasSecret)
     .map(({ name }) => name);
 
+describeKind(alertChannels, async () => {
+  const spec: ChannelSpec = {
+    ...{ name: "tablet", kind: "ntfy", topics: ["nodes"], delaySeconds: 60, paused: false, to: [] },
+    destination: { kind: "ntfy", url: SECRET_URL },
+  };
+  return {
+    mesh: await meshWithChannel("ab"),
+    specs: [spec, { ...spec, paused: true }, { ...spec, delaySeconds: 5 }],
+  };
+});
+
 describe("a channel's secret", () => {
   it("is stored on three nodes, and never appears in a document or view", async () => {
     const mesh = await meshWithChannel("abcdef");
     expect(holdersOf(mesh)).toHaveLength(3);
-    const shown = [
-      mesh.node("a").documents.mesh.collection(channelsCollection).all(),
-      await mesh.run(mesh.pi("a").alerting.views.channels()),
-    ];
+    const shown = [mesh.node("a").replica.versions(), await mesh.view("a")];
     expect(JSON.stringify(shown)).not.toMatch(/example\.org|secret-topic/);
-  });
-
-  it("is copied to new and replacement nodes, even after the signature has lapsed", async () => {
-    const mesh = await meshWithChannel("a");
-    for (const name of "bc") await mesh.add(name);
-    await mesh.minutes(1);
-    expect(holdersOf(mesh)).toEqual(["a", "b", "c"]);
-
-    await mesh.remove("a");
-    await mesh.add("d");
-    await mesh.minutes(1);
-    expect(holdersOf(mesh)).toEqual(["b", "c", "d"]);
   });
 
   it("is erased by a holder that was down when the channel was deleted", async () => {
@@ -44,7 +36,7 @@ describe("a channel's secret", () => {
     await mesh.start("c");
     await mesh.minutes(5);
     expect(holdersOf(mesh)).toEqual([]);
-    expect(await mesh.pi("c").alerting.views.channels()).toEqual([]);
+    expect(mesh.pi("c").store.all()).toEqual([]);
   });
 
   it("is kept when options change, but replaced when the destination changes", async () => {
@@ -59,104 +51,23 @@ describe("a channel's secret", () => {
     expect([delaySeconds, senders.length]).toEqual([5, 3]);
   });
 
-  it("is not erased when another member only claims to have a copy", async () => {
-    const mesh = await meshWithChannel("abcd");
-    const { record } = mesh.pi("a").alerting.store.get("phone");
-    const order = rendezvousOrder(
-      "alerts\0",
-      mesh.running().map(({ id }) => id),
-    ).map((id) => mesh.pi(id));
-    const [liar = mesh.pi("none"), ...others] = order;
-    const secret = mesh.pi("a").alerting.store.get("phone").secret;
-    await mesh.run(liar.alerting.stop());
-    await mesh
-      .node(liar.name)
-      .documents.own.collection(holdingsCollection)
-      .put(record.secretDigest, { secretDigest: record.secretDigest });
-    liar.falseAnswer = encodeJson({ digest: recordDigest(record), proof: record.secretDigest });
-    for (const { alerting } of others) await alerting.store.settings.keep(record, secret);
-    await mesh.minutes(1);
-    expect(others.map(({ hasSecret }) => hasSecret)).toEqual([true, true, true]);
-
-    await liar.channelsFile.set("phone", { record, secret });
-    liar.falseAnswer = undefined;
-    mesh.crash(liar.name);
-    await mesh.start(liar.name);
-    await mesh.minutes(1);
-    expect(others.map(({ hasSecret }) => hasSecret)).toEqual([true, true, false]);
-  });
-
   it("is reported as unavailable when all nodes that have it are down", async () => {
     const mesh = await meshWithChannel("abcd");
     for (const name of holdersOf(mesh)) mesh.crash(name);
-    const views = await mesh.running()[0]?.alerting.views.channels();
-    expect(views).toMatchObject([{ state: "failing", problem: expect.stringMatching(/^None of the nodes/) }]);
+    const view = await mesh.view(mesh.running()[0]?.name ?? "");
+    expect(view).toMatchObject({ state: "failing", problem: expect.stringMatching(/^None of the nodes/) });
   });
 });
 
-it("reverts an unsigned change or removal of a channel's record", async () => {
-  const mesh = await meshWithChannel("abc");
-  const records = mesh.node("a").documents.mesh.collection(channelsCollection);
-  const { record } = mesh.pi("a").alerting.store.get("phone");
-  await records.put("phone", { ...record, version: 9, verb: "delete" });
+it("keeps a new destination against a later edit of the options on the other side of a split", async () => {
+  const mesh = await meshWithChannel("ab");
+  mesh.partition(["b"]);
+  await mesh.update("a", { url: `${SECRET_URL}-2` });
   await mesh.minutes(1);
-  expect(holdersOf(mesh)).toHaveLength(3);
-  await records.delete("phone");
+  await mesh.update("b", { delaySeconds: 5 });
+  mesh.heal();
   await mesh.minutes(1);
-  expect(records.get("phone")).toEqual(record);
-});
-
-it("keeps a channel's secret when its signature is renewed", async () => {
-  const mesh = await meshWithChannel("abc");
-  const list = (name: string) => mesh.pi(name).alerting.store.settings.records.list();
-  mesh.users.removeAsStolen("ada");
-  const [lapsed] = await list("b");
-  expect(lapsed).toMatchObject({ description: "Alert channel phone (ntfy)", problem: "user-removed" });
-  await lapsed?.renew(mesh.caller({ user: "bea" }));
-  await mesh.minutes(1);
-  expect(await list("c")).toMatchObject([{ problem: undefined }]);
-  expect(holdersOf(mesh)).toHaveLength(3);
-});
-
-it("restores a deleted channel from a backup, without showing its destination", async () => {
-  const mesh = await meshWithChannel("a");
-  const { alerting } = mesh.pi("a");
-  const part = alertsBackupPart({ load: async () => alerting, loadIfUsed: async () => alerting }, vi.fn());
-  const saved = part.schema.parse(JSON.parse(JSON.stringify(await part.save())));
-  const call = vi.fn(async (_procedure: unknown, input: Parameters<typeof mesh.create>[1]) =>
-    mesh.create("a", input),
-  );
-  const compare = async () => (await part.compare?.(saved, { calls: { call } } as never))?.differences ?? [];
-  expect(await compare()).toEqual([]);
-
-  await mesh.update("a", { url: "https://ntfy.example.org/other" });
-  expect(await compare()).toMatchObject([{ change: "different destination" }]);
-  await mesh.delete("a");
-  for (const difference of await compare()) if ("apply" in difference) await difference.apply();
-  expect(alerting.store.get("phone").secret?.destination).toMatchObject({ url: SECRET_URL });
-});
-
-it("restores a channel that a node without its secret has backed up", async () => {
-  const mesh = await meshWithChannel("abcd");
-  const partAt = (name: string) => {
-    const { alerting } = mesh.pi(name);
-    return alertsBackupPart({ load: async () => alerting, loadIfUsed: async () => alerting }, vi.fn());
-  };
-  const holders = holdersOf(mesh);
-  const part = partAt(["a", "b", "c", "d"].find((name) => !holders.includes(name)) ?? "");
-  const saved = part.schema.parse(await part.save());
-  expect(JSON.stringify(saved)).not.toContain(SECRET_URL);
-  const held = (await partAt(holders[0] ?? "").secrets?.held()) ?? [];
-  const secrets = held.map(({ content, digest }) => ({
-    digest,
-    content: Buffer.from(content).toString("base64"),
-  }));
-  await mesh.delete("a");
-  await mesh.minutes(1);
-  const call = vi.fn();
-  const comparison = await part.compare?.(saved, { calls: { call }, secrets } as never);
-  for (const difference of comparison?.differences ?? []) if ("apply" in difference) await difference.apply();
-  expect(call.mock.calls[0]?.[1]).toMatchObject({ name: "phone", url: SECRET_URL });
+  expect(mesh.pi("b").store.get("phone").destination).toMatchObject({ url: `${SECRET_URL}-2` });
 });
 
 describe("a webhook for a service", () => {
@@ -171,7 +82,6 @@ describe("a webhook for a service", () => {
     const mesh = await meshWithChannel("a", slack);
     await mesh.update("a", { url: slack.url, signingSecret: "a-signing-secret" });
     expect(await mesh.view("a")).toMatchObject({ format: "json" });
-    expect(mesh.pi("a").channelsFile.get("phone")?.secret).toBeDefined();
   });
 });
 
@@ -230,15 +140,3 @@ it("shows a display name on every node", async () => {
   await mesh.update("b", { displayName: null });
   expect((await mesh.view("b")).displayName).toBeUndefined();
 });
-
-it.each<Omit<ChannelUpdate, "name">>([{ displayName: "Mobile" }, { topics: ["nodes", "security"] }])(
-  "gives a channel a new revision for %j",
-  async (change) => {
-    const mesh = await meshWithChannel("a", { topics: ["nodes"] });
-    const revision = () => mesh.pi("a").alerting.store.settings.records.revisionOf("phone");
-    await mesh.update("a", {});
-    const before = revision();
-    await mesh.update("a", change);
-    expect(revision()).not.toBe(before);
-  },
-);

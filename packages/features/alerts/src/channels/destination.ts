@@ -1,69 +1,24 @@
-import { createHmac, hash, randomBytes } from "node:crypto";
-import { canonicalJson } from "@pi-controller/document";
-import { type NodeId, readHostPort } from "@pi-controller/schema";
-import * as z from "zod";
+import { readHostPort } from "@pi-controller/schema";
 import {
   type ChannelKind,
   DEFAULT_SMTP_PORTS,
+  type Destination,
   type DestinationFields,
   destinationFieldsSchema,
   formatOfUrl,
+  smtpHostSchema,
   type WebhookFormat,
-  webhookFormatSchema,
 } from "../contract/index.ts";
 import { fail } from "./invalid-field.ts";
 import { DEFAULT_URLS, webhookUrl } from "./webhook-url.ts";
 
-const fields = destinationFieldsSchema.shape;
-const serviceFormatSchema = webhookFormatSchema.exclude(["json"]);
-export type ServiceFormat = z.infer<typeof serviceFormatSchema>;
-/** A host name or an IP address. */
-const smtpHostSchema = z.string().regex(/^([\w.-]{1,253}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]{0,40})$/i);
-
-export const destinationSchema = z.discriminatedUnion("kind", [
-  z.object({ kind: z.literal("ntfy"), url: fields.url.unwrap(), accessToken: fields.accessToken }),
-  z.object({
-    kind: z.literal("webhook"),
-    url: fields.url.unwrap(),
-    /** Absent for `json`. */
-    format: serviceFormatSchema.optional(),
-    signingSecret: fields.signingSecret,
-  }),
-  z.object({
-    kind: z.literal("email"),
-    host: smtpHostSchema,
-    port: fields.port.unwrap(),
-    security: fields.security.unwrap(),
-    smtpUser: fields.smtpUser,
-    smtpPassword: fields.smtpPassword,
-    from: fields.from.unwrap(),
-    to: fields.to.unwrap(),
-  }),
-]);
-export type Destination = z.infer<typeof destinationSchema>;
+export type { Destination };
+export type ServiceFormat = Exclude<WebhookFormat, "json">;
 export type DestinationOf<Kind extends ChannelKind> = Extract<Destination, { kind: Kind }>;
-
-/** The salt keeps members from guessing a short topic or password from the published digest. */
-export const secretSchema = z.object({ salt: z.string().max(64), destination: destinationSchema });
-export type Secret = z.infer<typeof secretSchema>;
 
 /** @returns undefined for a destination that is not a webhook */
 export function formatOf(destination: Destination | undefined): WebhookFormat | undefined {
   return destination?.kind === "webhook" ? (destination.format ?? "json") : undefined;
-}
-
-export function newSecret(destination: Destination): Secret {
-  return { salt: randomBytes(16).toString("hex"), destination };
-}
-
-export function secretDigest(secret: Secret): string {
-  // The round trip drops undefined fields, as storing and sending do.
-  return hash("sha256", canonicalJson(JSON.parse(JSON.stringify(secret))));
-}
-
-/** Only a node that has the secret can compute this, and it cannot pass off another's as its own. */
-export function holderProof({ salt }: Secret, holder: NodeId): string {
-  return createHmac("sha256", salt).update(holder).digest("hex");
 }
 
 const FIELDS_OF: Readonly<Record<ChannelKind, readonly string[]>> = {
@@ -130,7 +85,7 @@ function httpUrl(text: string): URL {
     fail("url", "must be a URL that starts with https:// or http://");
   }
   // Escaping can make it longer than what was typed.
-  if (!fields.url.safeParse(url.href).success) fail("url", "is too long");
+  if (!destinationFieldsSchema.shape.url.safeParse(url.href).success) fail("url", "is too long");
   return url;
 }
 

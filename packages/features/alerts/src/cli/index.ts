@@ -1,5 +1,6 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
 import {
+  alertChannels,
   type ChannelView,
   createChannel,
   deleteChannel,
@@ -76,6 +77,8 @@ export const cli: FeatureCli = {
     }),
     command(updateChannel, { name: "alerts channels update", example: "phone --delay-seconds 300" }),
     command(deleteChannel, { name: "alerts channels delete", example: "phone" }),
+    command(alertChannels.procedures.history, { name: "alerts channels history", example: "phone" }),
+    command(alertChannels.procedures.undo, { name: "alerts channels undo", example: "phone" }),
     command(testChannel, {
       name: "alerts channels test",
       example: "phone",

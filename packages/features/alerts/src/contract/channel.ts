@@ -1,3 +1,4 @@
+import { defineResource } from "@pi-controller/procedures/resource";
 import {
   displayNameSchema,
   dnsLabelSchema,
@@ -85,6 +86,34 @@ export const destinationFieldsSchema = z.strictObject({
 });
 export type DestinationFields = z.infer<typeof destinationFieldsSchema>;
 
+const fields = destinationFieldsSchema.shape;
+const serviceFormatSchema = webhookFormatSchema.exclude(["json"]);
+/** A host name or an IP address. */
+export const smtpHostSchema = z.string().regex(/^([\w.-]{1,253}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]{0,40})$/i);
+
+/** A checked destination, with its defaults. */
+const destinationSchema = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("ntfy"), url: fields.url.unwrap(), accessToken: fields.accessToken }),
+  z.object({
+    kind: z.literal("webhook"),
+    url: fields.url.unwrap(),
+    /** Absent for `json`. */
+    format: serviceFormatSchema.optional(),
+    signingSecret: fields.signingSecret,
+  }),
+  z.object({
+    kind: z.literal("email"),
+    host: smtpHostSchema,
+    port: fields.port.unwrap(),
+    security: fields.security.unwrap(),
+    smtpUser: fields.smtpUser,
+    smtpPassword: fields.smtpPassword,
+    from: fields.from.unwrap(),
+    to: fields.to.unwrap(),
+  }),
+]);
+export type Destination = z.infer<typeof destinationSchema>;
+
 export const channelOptionsSchema = z.object({
   topics: z
     .array(topicSchema)
@@ -123,6 +152,43 @@ export const channelViewSchema = z.object({
   senders: z.array(z.object({ node: nodeIdSchema, name: z.string(), isAlive: z.boolean() })),
 });
 export type ChannelView = z.infer<typeof channelViewSchema>;
+
+export const alertChannels = defineResource({
+  kind: "alert-channels",
+  noun: "alert channel",
+  limit: MAX_CHANNELS,
+  spec: z.strictObject({
+    name: channelNameSchema,
+    displayName: displayNameSchema.optional(),
+    kind: channelKindSchema,
+    ...channelOptionsSchema.shape,
+    /** The recipients of emails, which follow from the destination. */
+    to: z.array(z.string().max(254)).max(10).default([]),
+    destination: destinationSchema.optional(),
+  }),
+  secret: "destination",
+  shown: channelViewSchema,
+  page: "alerts",
+  rights: {
+    list: { verb: "list", resource: "alerts" },
+    get: { verb: "list", resource: "alerts" },
+    save: { verb: "update", resource: "alerts" },
+    delete: { verb: "delete", resource: "alerts" },
+  },
+  verbs: ["list", "get", "delete", "history", "undo"],
+  names: {
+    list: "alerts.channels",
+    get: "alerts.get-channel",
+    delete: "alerts.delete-channel",
+    history: "alerts.channel-history",
+    undo: "alerts.undo-channel",
+  },
+  details: {
+    list: { summary: "List the alert channels and their delivery state" },
+    delete: { summary: "Delete an alert channel, with the alerts that it has not delivered" },
+  },
+});
+export type ChannelSpec = z.infer<typeof alertChannels.spec>;
 
 export const testResultSchema = z.object({
   /** The name of the node that sent the test. */

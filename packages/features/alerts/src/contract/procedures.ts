@@ -3,6 +3,7 @@ import { displayNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { alertViewSchema, MAX_TEXT_CHARACTERS, MAX_TITLE_CHARACTERS, severitySchema } from "./alert.ts";
 import {
+  alertChannels,
   channelKindSchema,
   channelNameSchema,
   channelOptionsSchema,
@@ -46,25 +47,7 @@ export const sendAlert = procedure({
   http: { method: "POST", path: "/api/v2/alerts", status: 202 },
 });
 
-export const listChannels = procedure({
-  name: "alerts.channels",
-  summary: "List the alert channels and their delivery state",
-  input: z.strictObject({}),
-  output: z.object({ items: z.array(channelViewSchema) }),
-  right: { verb: "list", resource: "alerts" },
-  http: { method: "GET", path: channelsPath },
-});
-
-export const getChannel = procedure({
-  name: "alerts.get-channel",
-  summary: "Show an alert channel",
-  input: z.strictObject({ name }),
-  output: channelViewSchema,
-  right: listChannels.right,
-  isRevised: true,
-  errors: ["NOT_FOUND"],
-  http: { method: "GET", path: `${channelsPath}/{name}` },
-});
+export const { delete: deleteChannel, get: getChannel, list: listChannels } = alertChannels.procedures;
 
 export const createChannel = procedure({
   name: "alerts.create-channel",
@@ -97,18 +80,6 @@ export const updateChannel = procedure({
   http: { method: "PATCH", path: `${channelsPath}/{name}` },
 });
 export type ChannelUpdate = z.infer<typeof updateChannel.input>;
-
-export const deleteChannel = procedure({
-  name: "alerts.delete-channel",
-  summary: "Delete an alert channel, with the alerts that it has not delivered",
-  input: z.strictObject({ name }),
-  output: z.null(),
-  right: { verb: "delete", resource: "alerts" },
-  changes: "configuration",
-  isRevised: true,
-  errors: ["NOT_FOUND"],
-  http: { method: "DELETE", path: `${channelsPath}/{name}` },
-});
 
 export const testChannel = procedure({
   name: "alerts.test",

@@ -1,4 +1,5 @@
-import { MemoryDisk, memoryState } from "@pi-controller/feature/testing";
+import { canonicalJson } from "@pi-controller/document";
+import { MemoryDisk, MemoryEdits, memoryState } from "@pi-controller/feature/testing";
 import { silentLogger } from "@pi-controller/runtime";
 import { expect, it } from "vitest";
 import { manifest } from "../manifest.ts";
@@ -11,7 +12,12 @@ const ID = "01JAAAAAAAAAAAAAAAAAAAAAAA";
 async function migrated(files: Record<string, object>): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   for (const [name, content] of Object.entries(files)) disk.texts.set(name, JSON.stringify(content));
-  await migrate({ logger: silentLogger, paths: {}, state: memoryState(manifest, disk) });
+  await migrate({
+    logger: silentLogger,
+    ownEdits: new MemoryEdits(),
+    paths: {},
+    state: memoryState(manifest, disk),
+  });
   return disk;
 }
 
@@ -25,18 +31,25 @@ it("creates no file on a node without channels", async () => {
   expect((await migrated({})).texts.size).toBe(0);
 });
 
-it("moves a webhook's secret from the field of 0.3.0, and keeps other entries as they are", async () => {
+it("keeps a webhook's secret from the field of 0.3.0", async () => {
   const secret = {
     salt: "5a17",
     destination: { kind: "webhook", url: "https://example.org", format: "slack" },
   };
-  const others = { phone: { record: { name: "phone" }, secret }, unreadable: 5 };
+  const disk = await migrated({ "alert-channels": { chat: { record: {}, webhookSecret: secret } } });
+  expect(Object.values(JSON.parse(disk.texts.get("alert-channels") ?? ""))).toEqual([
+    { text: canonicalJson(secret) },
+  ]);
+});
+
+it("files a channel's queue under its name", async () => {
   const disk = await migrated({
-    "alert-channels": { chat: { record: {}, webhookSecret: secret }, ...others },
+    "alert-channels": { phone: { record: { id: ID, name: "phone" } } },
+    "alert-queue": { state: { journals: { [ID]: emptyJournal }, reported: { [ID]: [] }, departures: {} } },
   });
-  expect(JSON.parse(disk.texts.get("alert-channels") ?? "")).toEqual({
-    chat: { record: {}, secret },
-    ...others,
+  expect(JSON.parse(disk.texts.get("alert-queue") ?? "").state).toMatchObject({
+    journals: { phone: emptyJournal },
+    reported: { phone: [] },
   });
 });
 

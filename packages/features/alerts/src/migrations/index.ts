@@ -1,8 +1,10 @@
-import type { MigrationContext } from "@pi-controller/feature/migration";
-import { type StateMap, stateMap } from "@pi-controller/feature/state";
+import type { ImportContext, MigrationContext } from "@pi-controller/feature/migration";
+import { splitOldFile } from "@pi-controller/feature/secrets/migrations";
+import { stateMap } from "@pi-controller/feature/state";
 import * as z from "zod";
 import type { Topic } from "../contract/index.ts";
 import type { manifest } from "../manifest.ts";
+import { formerChannels } from "./old-channels.ts";
 
 const TOPICS_BY_PREFIX: readonly (readonly [string, Topic])[] = [
   ["voltage", "voltage"],
@@ -17,11 +19,6 @@ const TOPICS_BY_PREFIX: readonly (readonly [string, Topic])[] = [
   ["app backup ", "backups"],
   ["app ", "jobs"],
 ];
-
-/** Releases 0.2.0 and 0.3.0 stored the secrets of most webhooks in a field of their own. */
-const channelSchema = z
-  .looseObject({})
-  .transform(({ secret, webhookSecret, ...entry }) => ({ ...entry, secret: secret ?? webhookSecret }));
 
 /** Release ca314f6b had neither alarms nor refused alerts. Up to 0.3.0, only the key of a reported problem was stored. */
 const queueSchema = z
@@ -38,16 +35,29 @@ const queueSchema = z
     return { ...queue, descriptions: { ...Object.fromEntries(guessed), ...queue.descriptions } };
   });
 
-export async function migrate({ state }: MigrationContext<typeof manifest>): Promise<void> {
-  await rewrite(state.open("channels", stateMap(z.unknown())), channelSchema);
-  await rewrite(state.open("queue", stateMap(z.unknown())), queueSchema);
-}
+const entrySchema = z.object({ record: z.object({ id: z.string(), name: z.string() }) });
 
-/** An entry that the schema rejects stays as it is. */
-async function rewrite(file: StateMap<unknown>, schema: z.ZodType): Promise<void> {
-  await file.load();
-  const entries = file.all().map(([key, entry]) => [key, schema.safeParse(entry).data ?? entry] as const);
-  if (entries.length > 0) await file.replace(entries, { mustReachDisk: true });
+export async function migrate(
+  context: Pick<ImportContext, "ownEdits"> & MigrationContext<typeof manifest>,
+): Promise<void> {
+  const channels = context.state.open("destinations", stateMap(z.unknown()));
+  const queue = context.state.open("queue", stateMap(z.unknown()));
+  await Promise.all([channels.load(), queue.load()]);
+  const records = channels.values().flatMap((entry) => entrySchema.safeParse(entry).data?.record ?? []);
+  await splitOldFile(context, channels, { kind: "alert-channels", formerly: formerChannels() });
+  // A channel had a ULID, and its name is its id now.
+  const byName = (byId: object) =>
+    Object.fromEntries(
+      Object.entries(byId).map(([id, value]) => [records.find((each) => each.id === id)?.name ?? id, value]),
+    );
+  const entries = queue.all().map(([key, entry]) => {
+    const { data } = queueSchema.safeParse(entry);
+    return [
+      key,
+      data ? { ...data, journals: byName(data.journals), reported: byName(data.reported) } : entry,
+    ] as const;
+  });
+  if (entries.length > 0) await queue.replace(entries, { mustReachDisk: true });
 }
 
 function describeKey(key: string): { readonly title: string; readonly topic: Topic } {

@@ -1,76 +1,87 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { signRecord } from "@pi-controller/feature/signing";
-import { expect, it, vi } from "vitest";
-import { alertsBackupPart } from "../backup-part.ts";
+import { applyAll, restoreRequest } from "@pi-controller/feature/testing";
+import { expect, it } from "vitest";
+import * as z from "zod";
 import type { Topic } from "../contract/index.ts";
-import { type ChannelRecord, channelsCollection } from "../records.ts";
 import { meshWithChannel } from "../testing/alerts.fixture.ts";
-import { displayNamesCollection, topicsCollection } from "./old-channels.ts";
 
-/** A mesh whose channel an old release has edited last. */
-async function meshWithOldEdit(topics: Topic[], unsigned?: ChannelRecord["unsigned"]) {
+const id = "01JAAAAAAAAAAAAAAAAAAAAAAA";
+const secret = { salt: "5a17", destination: { kind: "ntfy", url: "https://ntfy.example.org/old" } };
+const secretDigest = hash("sha256", canonicalJson(secret));
+
+/** Adds the channel `old` as an old release wrote it. @param changes what is not signed */
+async function oldChannel(topics: Topic[], changes: object = {}) {
   const mesh = await meshWithChannel("ab");
-  const { delaySeconds, id, kind, name, secretDigest, to, version } = mesh
-    .pi("a")
-    .alerting.store.get("phone").record;
   const fields = {
-    delaySeconds,
-    id,
-    kind,
-    name,
-    paused: true,
-    secretDigest,
-    to,
-    topics,
-    verb: "update" as const,
-    version: version + 1,
+    ...{ name: "old", id, version: 1, verb: "create", kind: "ntfy" },
+    ...{ topics, delaySeconds: 60, paused: true, to: [], secretDigest },
   };
   const digest = hash("sha256", canonicalJson({ ...fields, signature: "", purpose: "alert channel" }));
   const signature = await signRecord(mesh.caller({ at: "a" }), digest);
-  const shared = mesh.node("a").documents.mesh;
-  await mesh.run(shared.collection(displayNamesCollection).put(id, { displayName: "Apart" }));
-  await mesh.run(shared.collection(topicsCollection).put(id, { topics: ["security"] }));
+  const put = (name: string, key: string, record: Record<string, unknown>) =>
+    mesh.run(
+      mesh
+        .node("a")
+        .documents.mesh.collection({ name, schema: z.looseObject({}) })
+        .put(key, record),
+    );
+  await put("alert-channel-names", id, { displayName: "Apart" });
+  await put("alert-channel-topics", id, { topics: ["security"] });
+  await put("alert-channels", "old", { ...fields, signature, ...changes });
+  await mesh.minutes(1);
   await mesh.run(
-    shared.collection(channelsCollection).put(name, { ...fields, signature, ...(unsigned && { unsigned }) }),
+    Promise.resolve(mesh.pi("a").store.resources.secret?.secrets.keep({ text: canonicalJson(secret) })),
   );
   await mesh.minutes(1);
-  return mesh;
+  const found = mesh
+    .pi("b")
+    .store.all()
+    .find(({ record }) => record.name === "old");
+  return found && { ...found.record, destination: found.destination };
 }
 
-it("accepts an edit of 0.4.0, with the display name and topics beside its signature", async () => {
-  const mesh = await meshWithOldEdit(["jobs"], { displayName: "Mine", topics: ["jobs", "security"] });
-  expect(await mesh.view("b")).toMatchObject({
-    paused: true,
-    displayName: "Mine",
-    topics: ["jobs", "security"],
+it("reads a channel of 0.4.0, with its secret, and the display name and topics beside its signature", async () => {
+  const unsigned = { displayName: "Mine", topics: ["jobs", "security"] };
+  expect(await oldChannel(["jobs"], { unsigned })).toMatchObject({
+    ...unsigned,
+    destination: secret.destination,
   });
 });
 
-it("takes the display name and topics of an edit of 0.3.0 from their collections", async () => {
-  const mesh = await meshWithOldEdit(["voltage"]);
-  expect(await mesh.view("b")).toMatchObject({ displayName: "Apart", topics: ["security"] });
+it("ignores an old channel that a member has changed", async () => {
+  expect(await oldChannel(["jobs"], { paused: false })).toBeUndefined();
+});
+
+it("takes the display name and topics of a channel of 0.3.0 from their collections", async () => {
+  expect(await oldChannel(["voltage"])).toMatchObject({ displayName: "Apart", topics: ["security"] });
 });
 
 it("adds security to a channel of 0.2.0 that reports nodes", async () => {
-  expect((await (await meshWithOldEdit(["nodes"])).view("b")).topics).toEqual(["nodes", "security"]);
-});
-
-it("signs an old channel's display name and topics with its next edit", async () => {
-  const mesh = await meshWithOldEdit(["jobs"], { displayName: "Mine", topics: ["jobs", "security"] });
-  await mesh.update("b", { paused: false });
-  const { record } = mesh.pi("b").alerting.store.get("phone");
-  expect(record).toMatchObject({ displayName: "Mine", topics: ["jobs", "security"] });
-  expect(record).not.toHaveProperty("unsigned");
+  expect((await oldChannel(["nodes"]))?.topics).toEqual(["nodes", "security"]);
 });
 
 it.each([
-  [undefined, ["nodes", "security"]],
-  [["nodes"], ["nodes"]],
-])("reads a channel whose allTopics are %j from an old backup", (allTopics, topics) => {
-  const { schema } = alertsBackupPart({ load: vi.fn(), loadIfUsed: vi.fn() }, vi.fn());
+  { where: "the part", saved: { destination: { url: secret.destination.url } }, secrets: [] },
+  {
+    where: "the escrow",
+    saved: { secretDigest },
+    secrets: [{ digest: secretDigest, content: btoa(JSON.stringify(secret)) }],
+  },
+])("restores a channel from an old backup that has its destination in $where", async ({ saved, secrets }) => {
+  const mesh = await meshWithChannel("a");
+  const [part] = mesh.peer("a").features.alerts.backupParts ?? [];
   const options = { topics: ["nodes"], delaySeconds: 5, paused: false, displayName: "Mine" };
-  expect(schema.parse({ channels: [{ name: "phone", kind: "ntfy", options, allTopics }] })).toEqual({
-    channels: [{ name: "phone", kind: "ntfy", ...options, topics }],
+  const content = part?.schema.parse({ channels: [{ name: "old", kind: "ntfy", options, ...saved }] });
+  const request = restoreRequest(
+    { calls: mesh.peer("a").dispatcher, context: mesh.caller() },
+    {},
+    { secrets },
+  );
+  await mesh.run(applyAll((await part?.compare?.(content, request))?.differences));
+  expect(mesh.pi("a").store.get("old")).toMatchObject({
+    record: { ...options, topics: ["nodes", "security"] },
+    destination: secret.destination,
   });
 });

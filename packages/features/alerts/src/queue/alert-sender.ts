@@ -1,9 +1,8 @@
 import { type BackoffOptions, backoffMs, errorMessage, jitter, SingleTimer } from "@pi-controller/runtime";
-import type { ChannelStore, StoredChannel } from "../channels/channel-store.ts";
+import type { ChannelRecord, ChannelStore, StoredChannel } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { Alert } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
-import type { ChannelRecord } from "../records.ts";
 import { SERVICES } from "../transports/services.ts";
 import { type Batch, BatchPlan } from "./batch-plan.ts";
 import { Budget, dailyQuota } from "./budget.ts";
@@ -55,7 +54,7 @@ const MAX_REBUFFS = 2;
 export interface AlertSenderComponents
   extends JournalExchangeComponents,
     Pick<AlertsContext, "logger" | "membership" | "newId" | "now" | "random" | "roster" | "timeZone"> {
-  readonly store: Pick<ChannelStore, "all">;
+  readonly store: Pick<ChannelStore, "all" | "holdersOf">;
   readonly transport: Transport;
 }
 
@@ -169,14 +168,13 @@ export class AlertSender {
 
   async #run(channel: StoredChannel): Promise<void> {
     const { clock, state } = this.#components;
-    const { record, secret } = channel;
+    const { destination, record } = channel;
     const isEmpty = state.journal(record.id).waiting.every(({ deferred }) => deferred !== undefined);
     if (isEmpty) [this.#failures, this.#rebuffs] = [0, 0];
     else if (this.#wasEmpty) this.#waitAtLeast(GATHER_MS);
     this.#wasEmpty = isEmpty;
     const recipient = this.#deferrals.due(record.id);
-    if (secret !== undefined && !record.paused && clock.monotonic() >= this.#nextAttemptMs) {
-      const { destination } = secret;
+    if (destination !== undefined && !record.paused && clock.monotonic() >= this.#nextAttemptMs) {
       if (this.#mayGo(record.id, destination, state.journal(record.id).waiting))
         await this.#inTurn(channel, () => this.#send(record, destination));
       else if (recipient !== undefined)
@@ -216,12 +214,12 @@ export class AlertSender {
   async #runExpress(): Promise<void> {
     const channel = this.#channel;
     if (channel === undefined || this.#owed(channel.record).length === 0) return;
-    const { record, secret } = channel;
+    const { destination, record } = channel;
     this.#checked = idsOf(this.#owed(record));
     // In case another node should send, but does not. The jitter keeps two holders' claims from colliding again.
     this.#expressTimer.set(jitter(this.#components.random, EXPRESS_AGAIN_MS, 0.5));
-    if (secret === undefined) await this.#turns.tellHolders(channel);
-    else await this.#turns.take(channel, "express", () => this.#sendExpress(record, secret.destination));
+    if (destination === undefined) await this.#turns.tellHolders(channel);
+    else await this.#turns.take(channel, "express", () => this.#sendExpress(record, destination));
     if (this.#owed(record).length === 0) this.#expressTimer.cancel();
   }
 
@@ -233,7 +231,7 @@ export class AlertSender {
     const isHealthy = this.#failures === 0 && this.#rebuffs === 0;
     const urgent = [...this.#express.update(waiting), ...(isHealthy ? this.#prompt.update(waiting) : [])];
     if (urgent.length === 0) return [];
-    const budget = this.#budget(id, this.#channel?.secret?.destination);
+    const budget = this.#budget(id, this.#channel?.destination);
     const owed = urgent.filter((alert) => budget.hasRoomFor(alert));
     // An outage that may be false goes through the review of the regular messages, which starts now.
     const doubted = new Set(waiting.filter(({ unconfirmed }) => unconfirmed).map(threadOf));

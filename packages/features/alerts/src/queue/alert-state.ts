@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { StateMap } from "@pi-controller/feature/state";
 import { Reconciler } from "@pi-controller/runtime";
-import { type NodeId, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { severitySchema, topicSchema } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
@@ -34,9 +34,9 @@ type OpenProblem = z.infer<typeof descriptionSchema> & { readonly key: string };
 
 export const savedStateSchema = z.object({
   /** By channel id. A node that is not a holder has only its own alerts here. */
-  journals: z.record(ulidSchema, journalSchema),
+  journals: z.record(z.string(), journalSchema),
   /** By channel id: this node's own problems that it has reported, and that have not ended. */
-  reported: z.record(ulidSchema, z.array(z.string())),
+  reported: z.record(z.string(), z.array(z.string())),
   /** By key: what a closing message needs to know about a reported problem that has vanished. */
   descriptions: z.record(z.string(), descriptionSchema),
   /** Nodes whose peer announced its shutdown, and whether it meant to come back. */

@@ -30,8 +30,10 @@ const GATHERED_SHARE = 0.192;
  */
 export function dailyQuota(destination: Destination, channels: readonly StoredChannel[]): number {
   const host = hostOf(destination);
-  const sharing = channels.filter(({ record, secret }) =>
-    secret === undefined ? record.kind === destination.kind : hostOf(secret.destination) === host,
+  const sharing = channels.filter((other) =>
+    other.destination === undefined
+      ? other.record.kind === destination.kind
+      : hostOf(other.destination) === host,
   );
   const recipients = destination.kind === "email" ? destination.to.length : 1;
   return (QUOTAS.get(host) ?? Infinity) / Math.max(sharing.length, 1) / recipients;

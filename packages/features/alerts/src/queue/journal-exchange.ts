@@ -1,6 +1,5 @@
 import type { NodeId } from "@pi-controller/schema";
-import type { StoredChannel } from "../channels/channel-store.ts";
-import type { ChannelHolders } from "../channels/holders.ts";
+import type { ChannelStore, StoredChannel } from "../channels/channel-store.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { Ask, Output } from "../requests.ts";
 import type { AlertState } from "./alert-state.ts";
@@ -11,7 +10,7 @@ const RETRY_MS = 15_000;
 
 export interface JournalExchangeComponents extends Pick<AlertsContext, "clock" | "nodes"> {
   readonly state: Pick<AlertState, "journal" | "updateJournal">;
-  readonly holders: Pick<ChannelHolders, "of">;
+  readonly store: Pick<ChannelStore, "holdersOf">;
   readonly ask: Ask;
 }
 
@@ -29,11 +28,11 @@ export class JournalExchange {
 
   /** The live holders that need to hear from this node now. */
   due(channel: StoredChannel): readonly NodeId[] {
-    const { clock, holders, nodes, state } = this.#components;
+    const { clock, nodes, state, store } = this.#components;
     const journal = state.journal(channel.record.id);
-    const isHolder = channel.secret !== undefined;
+    const isHolder = channel.destination !== undefined;
     if (!isHolder && journal.waiting.length === 0) return [];
-    return holders.of(channel).filter((node) => {
+    return store.holdersOf(channel).filter((node) => {
       const offer = this.#offers.get(node);
       if (node === nodes.self || !nodes.isAlive(node)) return false;
       if (offer === undefined) return true;
@@ -47,7 +46,7 @@ export class JournalExchange {
     const { ask, clock, nodes, state } = this.#components;
     const { id } = channel.record;
     const journal = state.journal(id);
-    const isHolder = channel.secret !== undefined;
+    const isHolder = channel.destination !== undefined;
     const offered = isHolder
       ? journal
       : { ...emptyJournal, waiting: journal.waiting, dropped: journal.dropped };

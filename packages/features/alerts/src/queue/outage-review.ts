@@ -1,8 +1,8 @@
 import { errorMessage } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import type { ChannelRecord } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { AlertsContext } from "../ports.ts";
-import type { ChannelRecord } from "../records.ts";
 import type { Ask } from "../requests.ts";
 import { bootEpochOf, outageId } from "../sources/outages.ts";
 import type { AlertState } from "./alert-state.ts";
@@ -57,7 +57,7 @@ export class OutageReview {
     this.#reachableSinceMs ??= clock.monotonic();
     if (clock.monotonic() - this.#reachableSinceMs < RECONNECT_MS) return { doubtful: missing };
     // Membership lags when a partition heals, so the nodes are asked directly.
-    const answers = await Promise.all(missing.map((node) => ask(node, "alerts.vouch", { name })));
+    const answers = await Promise.all(missing.map((node) => ask(node, "alerts.ping", {})));
     return { doubtful: missing.filter((node, index) => answers[index] !== undefined || nodes.isAlive(node)) };
   }
 

@@ -1,7 +1,6 @@
 import { unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import type { StoredChannel } from "../channels/channel-store.ts";
-import type { ChannelHolders } from "../channels/holders.ts";
+import type { ChannelStore, StoredChannel } from "../channels/channel-store.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { JournalExchange, SyncAnswer } from "./journal-exchange.ts";
 
@@ -13,7 +12,7 @@ const EXPRESS_SILENCE_MS = 2_000;
 type Pace = "regular" | "express";
 
 export interface TurnsComponents extends Pick<AlertsContext, "clock" | "membership" | "nodes"> {
-  readonly holders: Pick<ChannelHolders, "of">;
+  readonly store: Pick<ChannelStore, "holdersOf">;
   readonly exchange: Pick<JournalExchange, "sync">;
 }
 
@@ -33,8 +32,8 @@ export class Turns {
 
   /** Calls `send` if it is this node's turn. @returns whether it was */
   async take(channel: StoredChannel, pace: Pace, send: () => Promise<void>): Promise<boolean> {
-    const { holders, nodes } = this.#components;
-    const first = holders.of(channel).find((node) => nodes.isAlive(node));
+    const { nodes, store } = this.#components;
+    const first = store.holdersOf(channel).find((node) => nodes.isAlive(node));
     // A holder that is only standing by must not hold up the first one with its claim.
     if (first !== nodes.self && !(await this.#isOwnTurn(channel, pace))) return false;
     // Each holder makes its claim before it asks the others, so two that can reach each other never both send.
@@ -51,14 +50,14 @@ export class Turns {
   /** Offers this node's alerts to all holders. */
   async tellHolders(channel: StoredChannel): Promise<void> {
     await Promise.all(
-      this.#components.holders.of(channel).map((node) => this.#ask(channel, node, "express")),
+      this.#components.store.holdersOf(channel).map((node) => this.#ask(channel, node, "express")),
     );
   }
 
   /** Also learns what the other holders have delivered. */
   async #isOwnTurn(channel: StoredChannel, pace: Pace): Promise<boolean> {
-    const { holders, nodes } = this.#components;
-    const all = holders.of(channel);
+    const { nodes, store } = this.#components;
+    const all = store.holdersOf(channel);
     const objections = all.map(async (node, rank) => {
       if (node === nodes.self) return false;
       const isAhead = rank < all.indexOf(nodes.self);

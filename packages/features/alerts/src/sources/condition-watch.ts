@@ -1,8 +1,8 @@
+import type { ChannelRecord } from "../channels/channel-store.ts";
 import type { ChannelOptions } from "../contract/index.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { enqueue, type Journal } from "../queue/journal.ts";
-import type { ChannelRecord } from "../records.ts";
 import type { Condition } from "./conditions.ts";
 import { Debouncer } from "./debouncer.ts";
 import { newAlert } from "./new-alert.ts";

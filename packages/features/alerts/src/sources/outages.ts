@@ -1,6 +1,5 @@
 import { MeshError, type NodeId, RESTART_WITHIN_MS } from "@pi-controller/schema";
-import type { StoredChannel } from "../channels/channel-store.ts";
-import type { ChannelHolders } from "../channels/holders.ts";
+import type { ChannelStore, StoredChannel } from "../channels/channel-store.ts";
 import type { AlertsContext, NodeFacts } from "../ports.ts";
 import type { AlertState } from "../queue/alert-state.ts";
 import { enqueue, type QueuedAlert, withOutage } from "../queue/journal.ts";
@@ -22,7 +21,7 @@ const DOWN_TITLES: Readonly<Record<string, string>> = {
 export interface OutagesComponents
   extends Pick<AlertsContext, "clock" | "membership" | "nodes" | "now" | "roster"> {
   readonly state: Pick<AlertState, "journal" | "updateJournal">;
-  readonly holders: Pick<ChannelHolders, "isFirst">;
+  readonly store: Pick<ChannelStore, "isSender">;
   readonly departures: Pick<DepartureTracker, "of">;
 }
 
@@ -62,9 +61,9 @@ export class Outages {
   }
 
   tick(channel: StoredChannel): void {
-    const { holders, nodes, state } = this.#components;
+    const { nodes, state, store } = this.#components;
     const { delaySeconds, id, paused, topics } = channel.record;
-    const isWatched = channel.secret !== undefined && !paused && topics.includes("nodes");
+    const isWatched = channel.destination !== undefined && !paused && topics.includes("nodes");
     const { outages } = state.journal(id);
     const changes = (isWatched ? nodes.all() : [])
       .map((node) => ({ node, outage: (outages[node] ?? 0) + 1 }))
@@ -75,7 +74,7 @@ export class Outages {
       const waitMs = this.#waitMs(node, outage, delaySeconds * 1_000);
       return (ages.get(key) ?? 0) >= waitMs - Math.min(earlyMs, waitMs / 2);
     };
-    if (!changes.some((change) => isDue(change, 0)) || !holders.isFirst(channel)) return;
+    if (!changes.some((change) => isDue(change, 0)) || !store.isSender(channel)) return;
     for (const { node, outage } of changes.filter((change) => isDue(change, TOGETHER_MS))) {
       const alert = isDown(outage) ? this.#downAlert(node, outage) : this.#backAlert(node, outage);
       state.updateJournal(id, (journal) => withOutage(enqueue(journal, [alert]), node, outage));

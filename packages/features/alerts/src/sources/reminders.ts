@@ -1,8 +1,8 @@
 import { lastedText } from "@pi-controller/schema";
+import type { ChannelRecord } from "../channels/channel-store.ts";
 import type { AlertsContext } from "../ports.ts";
 import type { AlertState, SavedAlarm } from "../queue/alert-state.ts";
 import { enqueue } from "../queue/journal.ts";
-import type { ChannelRecord } from "../records.ts";
 import { alertId, newAlert } from "./new-alert.ts";
 
 /** After a start, rules get this long to end the alarms whose causes went away meanwhile. */

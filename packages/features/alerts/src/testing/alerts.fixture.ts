@@ -1,11 +1,14 @@
 // Runs alerting on the test mesh, with a receiver, problems and files that tests control.
 import type { DeviceInfo } from "@pi-controller/device-model";
-import type { FeatureContext } from "@pi-controller/feature";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
+import { withResources } from "@pi-controller/feature/resources";
 import { MemoryDisk, memoryState, TestMesh } from "@pi-controller/feature/testing";
 import { ulidFactory } from "@pi-controller/runtime";
 import type { MeshEvent, NodeId } from "@pi-controller/schema";
 import { Alerting } from "../alerting.ts";
+import { addChannel, changeChannel } from "../channels/channel-editor.ts";
+import { ChannelStore } from "../channels/channel-store.ts";
 import type { Destination } from "../channels/destination.ts";
 import type { ChannelCreation, ChannelUpdate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
@@ -13,7 +16,7 @@ import type { PageAddress } from "../ports.ts";
 import type { Message } from "../queue/message.ts";
 import { DeliveryError, type Receipt } from "../queue/transport.ts";
 import { METHODS } from "../records.ts";
-import { channelsFormat, queueFormat } from "../state-files.ts";
+import { queueFormat } from "../state-files.ts";
 
 export const SECRET_URL = "https://ntfy.example.org/a-secret-topic";
 
@@ -31,10 +34,9 @@ export class Pi {
   readonly listeners = new Set<(event: MeshEvent) => void>();
   /** The latest that was started. */
   alerting!: Alerting;
+  store!: ChannelStore;
   downtime: "restart" | "shutdown" | undefined;
   hasInternet = true;
-  /** Replaces its answers to other nodes. */
-  falseAnswer: Uint8Array | undefined;
 
   constructor({ id, name }: Pick<Pi, "id" | "name">) {
     this.id = id;
@@ -44,16 +46,12 @@ export class Pi {
     };
   }
 
-  get channelsFile() {
-    return this.state.open("channels", channelsFormat);
-  }
-
   get stateFile() {
     return this.state.open("queue", queueFormat);
   }
 
   get hasSecret(): boolean {
-    return JSON.stringify(this.channelsFile.all()).includes(SECRET_URL);
+    return JSON.stringify(this.store.resources.secret?.secrets.all()).includes(SECRET_URL);
   }
 }
 
@@ -75,16 +73,18 @@ function alertsOn(
   context: FeatureContext<typeof manifest>,
   pis: Map<NodeId, Pi>,
   receiver: Receiver,
-) {
+): Feature {
   const connect = async () => {
     if (!receiver.isUp || !pi.hasInternet) throw new DeliveryError("temporary", "The connection timed out");
   };
   pi.downtime = undefined;
   pi.listeners.clear();
   pi.state = memoryState(manifest, pi.disk, context);
+  pi.store = new ChannelStore({ ...context, state: pi.state }, (name) => pi.alerting.views.channel(name));
   pi.alerting = new Alerting({
     ...context,
     state: pi.state,
+    store: pi.store,
     devices: { get: (name) => pi.devices.find((each) => each.name === name) },
     findings: { current: () => pi.findings, observe: () => () => {} },
     pageAddress: () => pi.address ?? { url: `https://${pi.name}.invalid`, isConfigured: false },
@@ -105,8 +105,8 @@ function alertsOn(
     }),
   });
   for (const method of METHODS)
-    context.network.handle(method, async (request) => pi.falseAnswer ?? pi.alerting.answer(method, request));
-  return { services: [pi.alerting] };
+    context.network.handle(method, async (request) => pi.alerting.answer(method, request));
+  return withResources([pi.store.resources], { services: [pi.alerting] });
 }
 
 /** Starts a node for each letter, and has the first one create the channel `phone`. */
@@ -126,7 +126,7 @@ export async function meshWithChannel(names: string, options: Partial<ChannelCre
   const running = () => mesh.peers.map(({ node }) => pi(node.id));
   const minutes = (count: number) => mesh.clock.advance(count * 60_000);
   const create = (at: string, channel: ChannelCreation) =>
-    mesh.run(pi(at).alerting.editor.create(channel, mesh.caller({ at })));
+    mesh.run(addChannel(pi(at).store, channel, mesh.caller({ at })));
   const view = (at: string) => mesh.run(pi(at).alerting.views.channel("phone"));
   await mesh.add(...names.split(""));
   await create(names.charAt(0), { name: "phone", kind: "ntfy", url: SECRET_URL, ...options });
@@ -134,8 +134,8 @@ export async function meshWithChannel(names: string, options: Partial<ChannelCre
   return Object.assign(mesh, {
     ...{ create, minutes, pi, receiver, running, view },
     update: (at: string, change: Omit<ChannelUpdate, "name">) =>
-      mesh.run(pi(at).alerting.editor.update({ name: "phone", ...change }, mesh.caller({ at }))),
-    delete: (at: string) => mesh.run(pi(at).alerting.editor.delete("phone", mesh.caller({ at }))),
+      mesh.run(changeChannel(pi(at).store, { name: "phone", ...change }, mesh.caller({ at }))),
+    delete: (at: string) => mesh.run(pi(at).store.resources.delete("phone", mesh.caller({ at }))),
     /** The holder at this position of the sending order. */
     holder: async (rank: number) => pi((await view(names.charAt(0))).senders[rank]?.name ?? "none"),
     /** Leaves these nodes without each other, the other nodes and the receiver. All others are reconnected. */

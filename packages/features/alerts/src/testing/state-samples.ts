@@ -1,37 +1,12 @@
-import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
-import type { StoredChannel } from "../channels/channel-store.ts";
-import { secretDigest } from "../channels/destination.ts";
+import { type StateSamples, secretsSample, stateSample } from "@pi-controller/feature/testing";
 import type { manifest } from "../manifest.ts";
 import { emptyJournal } from "../queue/journal.ts";
-import { channelsFormat, queueFormat } from "../state-files.ts";
+import { queueFormat } from "../state-files.ts";
 
-const id = "01JGFJJZ000000000000000000";
-
-function channel(name: string): StoredChannel {
-  const secret = {
-    salt: "5a17",
-    destination: { kind: "ntfy", url: `https://ntfy.example.org/${name}` },
-  } as const;
-  const signed = { secretDigest: secretDigest(secret), signature: "signature" };
-  return {
-    record: {
-      name,
-      id,
-      version: 1,
-      verb: "create",
-      kind: "ntfy",
-      topics: ["nodes"],
-      delaySeconds: 60,
-      paused: false,
-      to: [],
-      ...signed,
-    },
-    secret,
-  };
-}
+const id = "phone";
 
 export const stateSamples: StateSamples<typeof manifest> = {
-  channels: stateSample(channelsFormat, [channel("phone"), channel("tablet")]),
+  destinations: secretsSample,
   queue: stateSample(queueFormat, [
     {
       journals: { [id]: emptyJournal },

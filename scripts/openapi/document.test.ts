@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { definitions } from "../../packages/client/src/procedures.ts";
 import type { Content, Operation } from "../../packages/edges/http/src/openapi/document.ts";
 import type { NotedSchema } from "../../packages/edges/http/src/openapi/source-notes.ts";
-import { resources } from "../../packages/edges/http/src/resources/resources.ts";
+import { resources } from "../../packages/edges/http/src/testing/catalog-resources.ts";
 import { loadPublicDocument } from "../build-openapi.ts";
 import { repositoryRoot } from "../processes.ts";
 import { examples } from "./examples.ts";

@@ -9,9 +9,9 @@ import {
   subjectOf,
 } from "../../packages/core/procedures/src/procedure.ts";
 import type { OpenApiDocument } from "../../packages/edges/http/src/openapi/document.ts";
-import { resources } from "../../packages/edges/http/src/resources/resources.ts";
 import { setupRoutes } from "../../packages/edges/http/src/routes/setup-routes.ts";
 import { memberRoutes } from "../../packages/edges/http/src/testing/ask.ts";
+import { resources } from "../../packages/edges/http/src/testing/catalog-resources.ts";
 import { memorySetup } from "../../packages/edges/http/src/testing/memory-acts.ts";
 import { schemaLinks } from "./api-schemas.ts";
 import { code, codeList, page, prose, section, table, titleOf } from "./markdown.ts";

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import type { BackupList, BackupView } from "@pi-controller/backups";
 import { commands } from "@pi-controller/cli/commands";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { resources } from "../../packages/edges/http/src/resources/resources.ts";
+import { resources } from "../../packages/edges/http/src/testing/catalog-resources.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { addUser, bearerOf, json, logIn } from "../support/acts.ts";
 import { enrolMesh } from "../support/meshes.ts";

@@ -2,7 +2,7 @@
 // Features: all
 import { type Definition, definitions } from "@pi-controller/client/procedures";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { resources } from "../../packages/edges/http/src/resources/resources.ts";
+import { resources } from "../../packages/edges/http/src/testing/catalog-resources.ts";
 import { startK3sMirror } from "../k3s/mirror.ts";
 import { addUser, logIn, nodeOf } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";

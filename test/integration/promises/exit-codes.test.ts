@@ -67,7 +67,10 @@ function namesObject({ args, procedure }: CommandLine): boolean {
 }
 
 it("exits with 5 from every command for an object that does not exist", async () => {
-  const lines = localLines.filter(namesObject).map((line) => onNode(line, "pi-a"));
+  const isCreating = ({ procedure }: CommandLine) => procedure?.saves?.isCreated === true;
+  const lines = localLines
+    .filter((line) => namesObject(line) && !isCreating(line))
+    .map((line) => onNode(line, "pi-a"));
   expect(await wrongCodes(lines, { situation: "no object", codes: [5], place: admin })).toEqual([]);
 });
 

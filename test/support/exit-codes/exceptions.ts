@@ -47,7 +47,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     "Success looks different, so they have tests of their own",
   ],
   [
-    /^no object: (mesh locks (run|acquire)|(mesh flags|nodes templates|pins quotas|users roles|views) set|.+ upload\S*|apps (plan|up))$/,
+    /^no object: (mesh locks (run|acquire)|(mesh flags|nodes templates|pins quotas|users roles) set|.+ upload\S*|apps (plan|up))$/,
     "They create the object",
   ],
   [

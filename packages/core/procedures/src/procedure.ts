@@ -203,6 +203,13 @@ export interface ProcedureDefinition<
   readonly isSampled?: true;
   /** The handler reports `CallFacts.revision`, and honours `CallContext.ifMatch`. */
   readonly isRevised?: true;
+  /** On the standard `set` of a declared kind: its other procedures, from which the HTTP edge derives `PATCH` and dry runs. */
+  readonly saves?: {
+    readonly title: string;
+    readonly read: string;
+    readonly remove?: string;
+    readonly isCreated?: true;
+  };
   /** Errors specific to this procedure. Those that any call can have are left out. */
   readonly errors?: readonly ErrorCode[];
   /** Explanations for errors whose codes do not say enough. */

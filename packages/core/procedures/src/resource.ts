@@ -209,16 +209,26 @@ export function defineResource<
   const shown = declaration.shown ?? z.object(withoutField(spec.shape, secret));
   const rights = { ...defaultRights(kind, key), ...declaration.rights };
   const standard = standardDefinitions({ ...declaration, key, rights, shown });
+  const nameFor = (verb: ResourceVerb): string => declaration.names?.[verb] ?? `${kind}.${verb}`;
+  const has = (verb: ResourceVerb): boolean => verbs.some((each) => each === verb);
+  const isUsual = has("get") && declaration.names?.set === undefined && details?.set?.http === undefined;
+  const saves = {
+    title: withArticle(declaration.noun, key),
+    read: nameFor("get"),
+    ...(has("delete") && { remove: nameFor("delete") }),
+    isCreated: true,
+  } as const;
   const procedures = verbs.map((verb) => {
     const { http, ...definition } = standard[verb]();
     const hidden = secret !== undefined && verb === "set" && { idempotency: "none" as const };
     const changed = {
       ...definition,
       ...hidden,
+      ...(verb === "set" && isUsual && { saves }),
       ...details?.[verb],
       http: { ...http, ...details?.[verb]?.http },
     };
-    return [verb, procedure({ ...changed, name: declaration.names?.[verb] ?? `${kind}.${verb}` })];
+    return [verb, procedure({ ...changed, name: nameFor(verb) })];
   });
   const nameOf = (fields: object): string =>
     key.length === 0 ? kind : key.map((field) => String(Reflect.get(fields, field))).join("/");
@@ -233,6 +243,10 @@ export function defineResource<
     procedures: Object.fromEntries(procedures),
   };
   return defined as never;
+}
+
+function withArticle(noun: string, key: readonly string[]): string {
+  return `${key.length === 0 ? "the" : /^[aeiou]/.test(noun) ? "an" : "a"} ${noun}`;
 }
 
 function withoutField(shape: z.ZodRawShape, field: string | undefined): z.ZodRawShape {
@@ -288,7 +302,7 @@ function standardDefinitions({
   const keyShape = keyShapeOf({ key, noun, spec });
   const input = z.strictObject(keyShape);
   const own = [path, ...key.map((field) => `{${field}}`)].join("/");
-  const one = `${key.length === 0 ? "the" : /^[aeiou]/.test(noun) ? "an" : "a"} ${noun}`;
+  const one = withArticle(noun, key);
   const change = { changes, isRevised: true, right: rights.save } as const;
   const confirmed = (fields: z.ZodObject) =>
     needsPassword ? { input: fields.extend(passwordShape), isUntimed: true as const } : { input: fields };

@@ -3,7 +3,6 @@ import type { AuditEntry, GateFacts } from "@pi-controller/access";
 import type { Definition } from "@pi-controller/client/procedures";
 import { MeshError, statusOfCode } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { resources } from "./resources/resources.ts";
 import { handshake } from "./testing/ask.ts";
 import {
   type CatalogApi,
@@ -12,6 +11,7 @@ import {
   standIns,
   startCatalogApi,
 } from "./testing/catalog-api.ts";
+import { resources } from "./testing/catalog-resources.ts";
 import { bearerOf, type UserName } from "./testing/memory-security.ts";
 import { asUser } from "./testing/start-api.ts";
 

@@ -2,8 +2,9 @@
 import { definitions } from "@pi-controller/client/procedures";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { describe, expect, it } from "vitest";
+import { resources } from "../testing/catalog-resources.ts";
 import { Editing } from "./editing.ts";
-import { type Resource, resources } from "./resources.ts";
+import type { Resource } from "./resources.ts";
 
 function editingOf(save: string): Editing {
   const resource = resources.find((each) => each.save === save) as Resource;

@@ -1,5 +1,6 @@
 // Everything that can be read and saved again. Procedures are given by name, so that this module loads no feature.
 import { isDeepStrictEqual } from "node:util";
+import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { fieldError } from "@pi-controller/schema";
 import { type Fields, isAsShown, isFields } from "./merge-patch.ts";
 
@@ -41,7 +42,8 @@ export interface Resource {
   readonly replacing?: Fields;
 }
 
-export const resources: readonly Resource[] = [
+/** Those whose procedures are not the standard ones of a declared kind, or that show their settings in another shape. */
+const LISTED: readonly Resource[] = [
   {
     title: "an alert channel",
     read: "alerts.get-channel",
@@ -213,8 +215,15 @@ export const resources: readonly Resource[] = [
     remove: "users.remove",
     cleared: { roles: [], disabled: false },
   },
-  { title: "a view", read: "views.get", save: "views.set", remove: "views.delete", isCreated: true },
 ];
+
+/** The listed resources, and those of the declared kinds among these procedures. */
+export function resourcesAmong(
+  definitions: readonly Pick<ProcedureDefinition, "name" | "saves">[],
+): Resource[] {
+  const unlisted = definitions.filter(({ name }) => !LISTED.some(({ save }) => save === name));
+  return [...LISTED, ...unlisted.flatMap(({ name, saves }) => (saves ? [{ ...saves, save: name }] : []))];
+}
 
 /** What a resource's operations and SDK methods are named by: `alerts` and `Channel` make `alertsSaveChannel`. */
 export function namesOfResource({ read, within = "" }: Resource): { noun: string; part: string } {

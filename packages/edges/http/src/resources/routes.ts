@@ -19,7 +19,7 @@ import { locating } from "./creation.ts";
 import { forward, isSwitchedOn, ownDryRunOf, withDryRun } from "./dry-runs.ts";
 import { Editing } from "./editing.ts";
 import { type Fields, isFields } from "./merge-patch.ts";
-import { namesOfResource, otherDryRuns, type Resource, resources } from "./resources.ts";
+import { namesOfResource, otherDryRuns, type Resource, resourcesAmong } from "./resources.ts";
 
 type SaveMethod = "PATCH" | "PUT";
 
@@ -52,7 +52,7 @@ export function withResources(
     return definition && route && { definition, route: built(route) };
   };
   const derived = new Map<string, readonly Route[]>();
-  for (const resource of resources) {
+  for (const resource of resourcesAmong(definitions)) {
     const [read, save, remove] = [find(resource.read), find(resource.save), find(resource.remove)];
     if (read === undefined || save === undefined) continue;
     const served = new ServedResource(components, { resource, read, save });

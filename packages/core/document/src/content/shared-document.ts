@@ -143,9 +143,7 @@ export class SharedDocument {
   }
 
   contentBytes(): number {
-    return this.sizes()
-      .values()
-      .reduce((sum, bytes) => sum + bytes, 0);
+    return [...this.sizes().values()].reduce((sum, bytes) => sum + bytes, 0);
   }
 
   /** The last struct written under an id, even if deleted. It is the origin of the next write. */

@@ -31,7 +31,8 @@ export class TextFiles implements TextsPort {
   removeExcept(needed: () => ReadonlySet<string | undefined>): Promise<void> {
     return this.#changes.run(async () => {
       const names = await this.#list();
-      for (const name of names.difference(needed())) {
+      const kept = needed();
+      for (const name of [...names].filter((each) => !kept.has(each))) {
         await rm(join(this.#directory, name), { force: true });
         names.delete(name);
       }

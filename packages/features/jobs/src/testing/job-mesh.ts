@@ -177,8 +177,8 @@ export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> 
           read: async (digest) => machine.texts.get(digest),
           add: async (digest, text) => void machine.texts.set(digest, text),
           async removeExcept(needed) {
-            for (const digest of new Set(machine.texts.keys()).difference(needed()))
-              machine.texts.delete(digest);
+            for (const digest of machine.texts.keys())
+              if (!needed().has(digest)) machine.texts.delete(digest);
           },
         },
         oldCopy: { forgottenUntilMs: () => 0 },

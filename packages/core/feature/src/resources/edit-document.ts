@@ -19,6 +19,8 @@ export class EditDocument {
   readonly #mesh: WritableDocument;
   readonly #kind: string;
   readonly #collection: CollectionDefinition<EditRecord>;
+  /** The same collection, for the writes that a full document must not refuse. */
+  readonly #essential: CollectionDefinition<EditRecord>;
   readonly #sources: readonly (FormerSource & CollectionDefinition<object>)[];
   /** The document returns the same object until a record changes. */
   readonly #located = new WeakMap<object, Published | undefined>();
@@ -31,6 +33,7 @@ export class EditDocument {
       backup: { part: kind },
       schema: recordSchema,
     });
+    this.#essential = { ...this.#collection, isEssential: true };
     this.#sources = sources.map((source) => ({
       ...source,
       name: source.collection,
@@ -62,10 +65,11 @@ export class EditDocument {
   }
 
   /** Publishes new edits, and deletes others, in one transaction. @throws MeshError as `Collection.put` */
-  write(edits: readonly Edit[], deleted: readonly Published[]): Promise<void> {
+  write(edits: readonly Edit[], deleted: readonly Published[], { isEssential = false } = {}): Promise<void> {
+    const target = isEssential ? this.#essential : this.#collection;
     return this.#mesh.transact((transaction) => {
       for (const { collection, key } of deleted) transaction.delete(collection, key);
-      for (const edit of edits) transaction.put(this.#collection, usualKey(edit), edit.record);
+      for (const edit of edits) transaction.put(target, usualKey(edit), edit.record);
     });
   }
 
@@ -94,7 +98,7 @@ export class EditDocument {
     return this.#mesh.transact((transaction) => {
       const usual = transaction.get(this.#collection, usualKey(edit));
       const isTaken = usual !== undefined && !isDeepStrictEqual(usual, edit.record);
-      transaction.put(this.#collection, isTaken ? ownKey(edit) : usualKey(edit), edit.record);
+      transaction.put(this.#essential, isTaken ? ownKey(edit) : usualKey(edit), edit.record);
     });
   }
 

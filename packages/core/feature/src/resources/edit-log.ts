@@ -198,14 +198,18 @@ export class EditLog implements Service {
     endDryRun(call);
     call.beginChange?.();
     const published = this.#document.all();
-    const replaced = published.filter(({ edit }) =>
-      edits.some(
-        (each) => isSamePart(each, edit) && (hasSeen(each, edit) || this.#unverified.includes(edit)),
-      ),
+    // A node that was off may have put back an edit that has been replaced. Old records stay, as the history for new nodes.
+    const replaced = published.filter(
+      ({ edit }) =>
+        edits.some(
+          (each) => isSamePart(each, edit) && (hasSeen(each, edit) || this.#unverified.includes(edit)),
+        ) ||
+        (!isFormer(edit) && this.headsOf(edit).some((head) => hasSeen(head, edit))),
     );
     const { exists } = this.#options;
     const obsolete = exists ? published.filter(({ edit }) => !exists(edit.id)) : oldDeletions(published);
-    await this.#document.write(edits, [...replaced, ...obsolete]);
+    const isEssential = drafts.some(({ rank }) => rank === "cautious");
+    await this.#document.write(edits, [...replaced, ...obsolete], { isEssential });
     for (const edit of edits) this.#accept(edit);
     // The reconciler tries again, and logs the error.
     await this.#saving.add().catch(() => this.#reconciler.trigger());

@@ -59,10 +59,13 @@ export async function undo<Spec extends object>(
   { name, to }: { readonly name: string; readonly to?: string | undefined },
   call: CallContext,
 ): Promise<Revision<Spec>> {
+  // An undo may change the name.
+  const id = store.idOf(name) ?? name;
   await store.edit(
     name,
     async () => {
-      const edits = await editsOf(store, name, call);
+      const known = await editsOf(store, name, call);
+      const edits = to === undefined ? known.filter((edit) => !isBeforeGap(edit, known)) : known;
       const target = undoTarget(revisionsOf(store, edits), to);
       // Before its creation, it did not exist.
       if (
@@ -77,8 +80,8 @@ export async function undo<Spec extends object>(
     },
     call,
   );
-  const latest = store.latestOf(store.idOf(name) ?? name) as Edit;
-  return revisionOf(latest, "current", store.find(name)?.spec);
+  const latest = store.latestOf(id) as Edit;
+  return revisionOf(latest, "current", store.find(store.nameOfId(id))?.spec);
 }
 
 /** @throws MeshError FAILED_PRECONDITION if the kind does not let it come back */
@@ -145,6 +148,13 @@ function ancestryOf(head: Edit, edits: readonly Edit[]): Edit[] {
     edit = parent ? edits.find(({ digest }) => digest.startsWith(parent)) : undefined;
   }
   return ancestry;
+}
+
+/** Whether revisions between this edit and the present one are missing, so that going back to it would undo those too. */
+function isBeforeGap(edit: Edit, edits: readonly Edit[]): boolean {
+  const ofPart = edits.filter(({ part }) => part === edit.part).sort(winnerFirst);
+  const ancestry = ancestryOf(ofPart[0] ?? edit, ofPart);
+  return isCutShort(ancestry) && !ancestry.includes(edit);
 }
 
 function isCutShort(ancestry: readonly Edit[]): boolean {

@@ -129,13 +129,14 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       await this.log.adopt();
       requireRevision(this.revisionOf(name), capitalized(this.subjectOf(name)), call);
       const id = options.replaces?.id ?? this.idOf(name) ?? this.#unusedId(name);
-      const stored = this.behaviour.initial ? this.#read(id) : this.#byId.get(id);
-      const before = stored && !this.#isGone(stored) ? this.#inForce(stored).spec : undefined;
+      // Read together, so that an edit which arrives during the checks becomes a conflict instead of being replaced.
+      const [parts, stored] = [this.log.partsOf(id), this.find(this.nameOfId(id))];
+      const before = stored?.id === id ? stored.spec : undefined;
       const wanted = (await update(before)) ?? this.behaviour.initial?.(id);
       const checked = await this.#checked({ id, name, before }, wanted, call);
       const after = checked && (this.secret?.seal(id, before, checked) ?? checked);
       options.onChecked?.(after);
-      const drafts = await this.#draftsFor(id, { before, after }, options);
+      const drafts = await this.#draftsFor({ id, parts }, { before, after }, options);
       const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
       const commit = () => this.log.commit(resource, drafts, call);
       if (drafts.length === 0) endDryRun(call);
@@ -165,7 +166,11 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   /** Signs an accepted edit's content again, which replaces these heads. The kind's checks do not run, as nothing changes. */
   confirm(edit: Edit, replaces: readonly Edit[], call: CallContext): Promise<void> {
     return this.#edits.run(async () => {
-      const { content, id, name, part } = edit;
+      const { id, name, part } = edit;
+      const stored = part === MAIN ? this.#byId.get(id) : undefined;
+      // What `current` has taken away must not return with a new version.
+      const inForce = stored && this.behaviour.current?.(stored);
+      const content = (inForce && this.#format.split(inForce, edit.content).get(MAIN)) ?? edit.content;
       const heads = this.log.headsOf(edit);
       if (heads[0] !== edit)
         throw new MeshError("FAILED_PRECONDITION", `${capitalized(this.subjectOf(name))} has changed`);
@@ -236,8 +241,11 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       .sort(winnerFirst)[0]?.id;
   }
 
+  /** The name under which `find` has it, or that it had when it was deleted. */
   nameOfId(id: string): string {
-    return this.log.headsOf({ id, part: MAIN })[0]?.name ?? id;
+    const name = this.log.headsOf({ id, part: MAIN })[0]?.name ?? id;
+    if ((this.#index().get(name)?.id ?? id) === id) return name;
+    return [...this.#index().values()].find((each) => each.id === id)?.name ?? name;
   }
 
   addReferrer(users: (id: string) => readonly string[]): void {
@@ -320,11 +328,10 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** One for each part that changes, or that new nodes would refuse as it is. */
   async #draftsFor(
-    id: string,
+    { id, parts }: { readonly id: string; readonly parts: ReadonlyMap<string, readonly Edit[]> },
     { after, before }: { readonly before: Spec | undefined; readonly after: Spec | undefined },
     { confirms = [], replaces: resolved }: EditOptions,
   ): Promise<Draft[]> {
-    const parts = this.log.partsOf(id);
     const current = this.#overInitial(id, winningContents(parts));
     // Other nodes may have accepted an edit that this one cannot verify, so deleting that needs a signature too.
     const contested = this.log.unverified().flatMap((edit) => (edit.id === id ? [edit.part] : []));

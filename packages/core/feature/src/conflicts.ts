@@ -8,6 +8,8 @@ export interface ConflictSide {
   readonly description: string;
   /** The settings, with the field names of the API. Null for a deletion. */
   readonly content: object | null;
+  readonly changedBy?: string;
+  readonly changedAt?: string;
 }
 
 /** An edit that was acknowledged, and then replaced by one whose author had not seen it. */

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { Conflict, ConflictSource } from "@pi-controller/feature/conflicts";
+import type { Conflict, ConflictSide, ConflictSource } from "@pi-controller/feature/conflicts";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
@@ -99,9 +99,14 @@ function viewOf(conflict: Conflict): ConflictView {
     lost: lost.description,
     current: current.description,
     differences,
+    versions: { lost: versionOf(lost), current: versionOf(current) },
     needsPassword,
     remedy,
   };
+}
+
+function versionOf({ changedAt, changedBy, content }: ConflictSide): ConflictView["versions"]["lost"] {
+  return { content: content && { ...content }, changedBy, changedAt };
 }
 
 function fieldsOf(content: object | null): ReadonlyMap<string, unknown> {

@@ -109,7 +109,8 @@ function hasSameOutcome<Spec extends object>(store: Store<Spec>, one: Edit, othe
 }
 
 function sideOf<Spec extends object>(store: Store<Spec>, edit: Edit): ConflictSide {
-  return { description: describe(store, edit), content: store.specWith(edit) ?? null };
+  const { changedAt, changedBy } = edit;
+  return { description: describe(store, edit), content: store.specWith(edit) ?? null, changedAt, changedBy };
 }
 
 function describe<Spec extends object>(store: Store<Spec>, edit: Edit): string {

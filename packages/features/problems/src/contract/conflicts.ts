@@ -1,6 +1,12 @@
 import { procedure } from "@pi-controller/procedures/contract";
-import { passwordSchema } from "@pi-controller/schema";
+import { passwordSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+
+const versionSchema = z.object({
+  content: z.record(z.string(), z.unknown()).nullable().describe("Its settings, or null for a deletion"),
+  changedBy: z.string().optional(),
+  changedAt: timestampSchema.optional(),
+});
 
 export const conflictViewSchema = z.object({
   id: z.string().describe("Its problem has the key `conflict ID`"),
@@ -8,6 +14,7 @@ export const conflictViewSchema = z.object({
   lost: z.string().describe("The edit that was lost"),
   current: z.string().describe("The edit that is in effect"),
   differences: z.array(z.object({ field: z.string(), lost: z.string(), current: z.string() })),
+  versions: z.object({ lost: versionSchema, current: versionSchema }),
   needsPassword: z.boolean().describe("Restoring it changes who has access, and so takes your password"),
   remedy: z.string().nullable().describe("What to do instead, if it cannot be restored"),
 });

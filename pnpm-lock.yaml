@@ -2596,6 +2596,9 @@ importers:
       '@pi-controller/problems':
         specifier: workspace:*
         version: link:../packages/features/problems
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../packages/core/procedures
       '@pi-controller/provisioning':
         specifier: workspace:*
         version: link:../packages/features/provisioning

@@ -10,7 +10,9 @@ const NOTICE_STYLE = /\/ui\/src\/.*\/compose\.css$/;
 /** Nearly every lazy page needs these. */
 const SCHEMA = /\/node_modules\/zod\/|\/packages\/core\/(?:schema|procedures)\//;
 /** Contracts only define values, so the first page can leave out those files that only lazy pages use. */
-const CONTRACT = /\/packages\/.*\/src\/contract\//;
+const CONTRACT = /\/packages\/.*\/([^/]+)\/src\/contract\//;
+/** The resource page, with the forms and tables that most other lazy pages need too. */
+const RESOURCE_PAGE = /\/ui\/src\/resources\/sections\.tsx$/;
 /** Makes Chrome compile a script's functions in the background during the download, and not each at its first call. */
 const COMPILE_HINT = "//# allFunctionsCalledOnLoad\n";
 
@@ -36,7 +38,12 @@ export function firstPageChunks(): Plugin {
     groups.some((group) => names.includes(`${group.name}.css`))
       ? "assets/[name]-[hash].css"
       : "assets/[hash][extname]";
-  const output = { assetFileNames, chunkFileNames, codeSplitting: { groups } };
+  // Each file costs bytes in the first script, so a contract is not split by the pages that use its parts.
+  const lazyGroups = [
+    { name: (id: string) => CONTRACT.exec(id)?.[1]?.concat("-contract") ?? null },
+    { name: "resources", test: RESOURCE_PAGE },
+  ];
+  const output = { assetFileNames, chunkFileNames, codeSplitting: { groups: [...groups, ...lazyGroups] } };
   return {
     name: "first-page-chunks",
     apply: "build",

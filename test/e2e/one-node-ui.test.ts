@@ -10,8 +10,9 @@ import { describeLoginPage } from "./web-ui/describe-login.ts";
 import { describeManual } from "./web-ui/describe-manual.ts";
 import { describeNodePages } from "./web-ui/describe-nodes.ts";
 import { describePhoneLayout } from "./web-ui/describe-phone.ts";
+import { describeResourcePage } from "./web-ui/describe-resource-page.ts";
 import { describeSignaturesPage } from "./web-ui/describe-signatures.ts";
-import { describeLocksFlagsAndTerminal } from "./web-ui/describe-tools.ts";
+import { describeLocksAndTerminal } from "./web-ui/describe-tools.ts";
 import type { OneNodeUi } from "./web-ui/shared.ts";
 
 describe.skipIf(skipWithout(capabilities.browser))("the web UI of one node", () => {
@@ -28,7 +29,8 @@ describe.skipIf(skipWithout(capabilities.browser))("the web UI of one node", () 
   describeNodePages(() => ui);
   describeInstallDialog(() => ui);
   describeJobsPage(() => ui);
-  describeLocksFlagsAndTerminal(() => ui);
+  describeLocksAndTerminal(() => ui);
+  describeResourcePage(() => ui);
   describeSignaturesPage(() => ui);
   describeManual(() => ui);
 });

@@ -385,7 +385,12 @@ describe.skipIf(skipWithout(capabilities.browser))("pins in the web UI", () => {
     await expectFits(page, "pins-monitor");
     await page.getByRole("link", { name: "Limits", exact: true }).click();
     await page.getByRole("region", { name: "Safety policy" }).getByText("Under-voltage").waitFor();
-    expect(await page.getByRole("main").getByRole("button").count()).toBe(0);
+    expect(
+      await page
+        .getByRole("main")
+        .getByRole("button", { name: /^(?!History)/ })
+        .count(),
+    ).toBe(0);
     await expectFits(page, "pins-monitor-limits");
     await expectAccessible(page, "the limits as a monitor sees them");
     await client.gpio.release(pump.id, { token: tokenOf(pump) });

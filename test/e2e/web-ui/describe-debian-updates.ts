@@ -48,6 +48,7 @@ export function describeDebianUpdates(ui: () => TwoNodeUi): void {
       await page.getByText("Sun at 04:30").waitFor();
       await expectFits(page, "debian-updates");
       await page.getByRole("button", { name: "Remove the window" }).click();
+      await dialog.getByRole("button", { name: "Remove the window" }).click();
       await page.getByRole("button", { name: "Set a window…" }).waitFor();
 
       await goToPage(page, "Overview");

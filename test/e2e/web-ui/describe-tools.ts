@@ -5,8 +5,8 @@ import { expectFits, openAsAdmin } from "../../support/browser.ts";
 import { Cleanup, type PeerProcess } from "../../support/peer-process.ts";
 import type { OneNodeUi } from "./shared.ts";
 
-export function describeLocksFlagsAndTerminal(ui: () => OneNodeUi): void {
-  describe("locks, flags and the terminal", () => {
+export function describeLocksAndTerminal(ui: () => OneNodeUi): void {
+  describe("locks and the terminal", () => {
     const cleanup = new Cleanup();
     afterAll(() => cleanup.run());
 
@@ -43,21 +43,6 @@ export function describeLocksFlagsAndTerminal(ui: () => OneNodeUi): void {
       await button("Take").click();
       await button("Release deploy").click();
       await expect.poll(() => peer.request("/api/v2/locks/deploy")).toMatchObject({ status: 404 });
-    });
-
-    it("undoes a change to a flag", async () => {
-      await page.goto(`${peer.url}/flags`);
-      await button("Add flag…").click();
-      await field("Name").fill("garden.minutes");
-      await field("Value").fill("10");
-      await button("Save").click();
-      await button("Edit… garden.minutes").click();
-      await field("Value").fill("20");
-      await button("Save").click();
-      await page.getByRole("cell", { name: "20", exact: true }).waitFor();
-      await button("Undo garden.minutes").click();
-      await page.getByRole("cell", { name: "10", exact: true }).waitFor();
-      await expectFits(page, "flags");
     });
 
     it("opens a terminal on a node's page, with colours", async () => {

@@ -56,6 +56,7 @@ export function describeUpdatesPanel(ui: () => TwoNodeUi): void {
       await upgrade.getByRole("status").getByText("Done").waitFor();
 
       await panel.getByRole("button", { name: "Turn off" }).click();
+      await dialog.getByRole("button", { name: "Turn off" }).click();
       await panel.getByText("Checks for new releases are off").waitFor();
       expect(complaints).toEqual([]);
     });

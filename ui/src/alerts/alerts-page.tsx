@@ -1,24 +1,28 @@
 import {
   type AlertView,
   type ChannelView,
-  getChannel,
   listAlerts,
   listChannels,
+  testChannel,
 } from "@pi-controller/alerts/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
+import { ManualLink } from "../components/help-link.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { PageHelp } from "../components/page-help.tsx";
 import { Section } from "../components/panel.tsx";
 import { TimeOfDay } from "../components/time.tsx";
-import { useMay } from "../context.ts";
-import { WithLatest } from "../forms/revision.tsx";
+import { useClient, useMay } from "../context.ts";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { ResourceList } from "../resources/sections.tsx";
 import { useChanges, useLoaded } from "../session/session-context.ts";
-import { ChannelDialog, DeleteChannelDialog } from "./channel-dialog.tsx";
-import { ChannelTable } from "./channel-table.tsx";
+import { channelResource } from "./channel-resource.tsx";
+import { channelLabel } from "./labels.ts";
 import "./alerts.css";
 
+/** Longer than a node waits for the receiver. */
+const TEST_TIMEOUT_MS = 45_000;
 const POLL_EVERY_REFRESHES = 2;
 const severityLooks = { info: "unknown", warning: "suspect", critical: "dead" } as const;
 
@@ -26,62 +30,66 @@ const severityLooks = { info: "unknown", warning: "suspect", critical: "dead" } 
 export function AlertsPage() {
   const may = useMay();
   const changes = useChanges(() => false, POLL_EVERY_REFRESHES);
-  const channels = useLoaded((client, call) => client.call(listChannels, {}, call), [changes]);
-  const alerts = useLoaded((client, call) => client.call(listAlerts, {}, call), [changes]);
-  const [editing, setEditing] = useState<ChannelView | "new" | null>(null);
-  const [deleting, setDeleting] = useState<ChannelView | null>(null);
-  const form = (channel?: ChannelView, revision: string | null = null) => (
-    <ChannelDialog
-      channel={channel}
-      revision={revision}
-      taken={channels.value?.items.map(({ name }) => name) ?? []}
-      onDone={channels.reload}
-      onClose={() => setEditing(null)}
-    />
+  const client = useClient();
+  const channels = useLoaded(
+    async (peer, call) => (await peer.call(listChannels, {}, call)).items,
+    [changes],
   );
+  const alerts = useLoaded((peer, call) => peer.call(listAlerts, {}, call), [changes]);
+  const testing = useSubmission(channels.reload);
+  const [status, setStatus] = useState("");
+  const test = async (channel: ChannelView) => {
+    const { name } = channel;
+    const label = channelLabel(channel);
+    setStatus(`Sending a test message to ${label}…`);
+    const { problem, sender } = await client
+      .call(testChannel, { name }, { timeoutMs: TEST_TIMEOUT_MS })
+      .finally(() => setStatus(""));
+    setStatus(
+      problem === null
+        ? `${sender} delivered a test message to ${label}.`
+        : `${sender} could not deliver a test message to ${label}. ${problem}`,
+    );
+  };
   return (
     <>
       <div class="title">
         <h1>Alerts</h1>
         <PageHelp />
-        {may("create", "alerts") && (
-          <div class="title-actions">
-            <Button text="Add channel" look="primary" onClick={() => setEditing("new")} />
-          </div>
-        )}
       </div>
-      <Section
+      <ResourceList
+        resource={channelResource}
+        loaded={channels}
         title="Channels"
+        label="Alert channels"
         lead="Up to three nodes can send for each channel, so alerts arrive even if one fails."
-      >
-        <LoadedContent loaded={channels}>
-          {({ items }) => (
-            <ChannelTable
-              channels={items}
-              onEdit={setEditing}
-              onDelete={setDeleting}
-              onChange={channels.reload}
+        empty={
+          <>
+            No channels yet. Add one to get a message on your phone or by email when something fails.{" "}
+            <ManualLink manual="recipes/node-alert">Follow the recipe</ManualLink>
+          </>
+        }
+        rowActions={(channel) =>
+          may("update", "alerts") && (
+            <Button
+              text="Test"
+              of={channelLabel(channel)}
+              disabled={testing.busy}
+              onClick={() => void testing.run(() => test(channel))}
             />
-          )}
-        </LoadedContent>
-      </Section>
+          )
+        }
+      >
+        <p class="alert-test" role="status">
+          {status}
+        </p>
+        <SubmissionError of={testing} what="The test failed" />
+      </ResourceList>
       <Section title="Recent alerts" lead="The latest 100, newest first.">
         <LoadedContent loaded={alerts}>
-          {({ items }) => <AlertTable alerts={items} channels={channels.value?.items ?? []} />}
+          {({ items }) => <AlertTable alerts={items} channels={channels.value ?? []} />}
         </LoadedContent>
       </Section>
-      {editing === "new" && form()}
-      {editing !== null && editing !== "new" && (
-        <WithLatest
-          load={(client, call) => client.callWithRevision(getChannel, { name: editing.name }, call)}
-          onClose={() => setEditing(null)}
-        >
-          {form}
-        </WithLatest>
-      )}
-      {deleting !== null && (
-        <DeleteChannelDialog channel={deleting} onDone={channels.reload} onClose={() => setDeleting(null)} />
-      )}
     </>
   );
 }

@@ -6,7 +6,7 @@ import { lazyDialog } from "../components/pages.tsx";
 import { useMay } from "../context.ts";
 import { useLoaded } from "../session/session-context.ts";
 
-const ChannelDialog = lazyDialog(async () => (await import("./channel-dialog.tsx")).ChannelDialog);
+const ChannelDialog = lazyDialog(async () => (await import("./channel-resource.tsx")).AddChannelDialog);
 
 /** Offers to add a channel without leaving the form, if none would send the alerts of this topic. */
 export function MissingChannel({ topic }: { readonly topic: Topic }) {
@@ -27,12 +27,7 @@ export function MissingChannel({ topic }: { readonly topic: Topic }) {
       )}
       {isAdding &&
         createPortal(
-          <ChannelDialog
-            channel={undefined}
-            taken={value.items.map(({ name }) => name)}
-            onDone={reload}
-            onClose={() => setAdding(false)}
-          />,
+          <ChannelDialog rows={value.items} onDone={reload} onClose={() => setAdding(false)} />,
           document.body,
         )}
     </p>

@@ -1,12 +1,11 @@
-import { deletePackage, getPackage, type PackageView } from "@pi-controller/deployments/contract";
+import { getPackage, type PackageView } from "@pi-controller/deployments/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { useClient, useMay } from "../context.ts";
-import { ALL, asChoices, InlineSelect, SelectField } from "../forms/fields.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import { useMay } from "../context.ts";
+import { asChoices, InlineSelect } from "../forms/fields.tsx";
 import { useLoaded } from "../session/session-context.ts";
 import { sourceForClass } from "./texts.ts";
 
@@ -87,31 +86,5 @@ function Contents({ onDeploy, view }: Deployable & { readonly view: PackageView 
         ]}
       />
     </>
-  );
-}
-
-export function DeletePackageDialog({ id, onClose, onDone, versions }: Versioned & DialogCallbacks) {
-  const client = useClient();
-  const [version, setVersion] = useState("");
-  return (
-    <FormDialog
-      title={`Delete package ${id}?`}
-      action="Delete package"
-      busyText="Deleting…"
-      danger
-      onSubmit={() => client.call(deletePackage, { id, version: version || undefined })}
-      onDone={onDone}
-      onClose={onClose}
-    >
-      <p>A version that an app uses cannot be deleted.</p>
-      {versions.length > 1 && (
-        <SelectField
-          label="Version"
-          value={version}
-          choices={[ALL, ...asChoices(versions)]}
-          onChange={setVersion}
-        />
-      )}
-    </FormDialog>
   );
 }

@@ -1,6 +1,7 @@
 import { PageHelp } from "../components/page-help.tsx";
 import { UserName } from "../components/user-name.tsx";
 import "./backups.css";
+import * as contract from "@pi-controller/backups/contract";
 import {
   type BackupList,
   type BackupSchedule,
@@ -14,13 +15,14 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
-import { Panel } from "../components/panel.tsx";
+import { Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
-import { SelectField } from "../forms/fields.tsx";
 import { saveText } from "../forms/files.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import type { Resource } from "../resources/resource.ts";
+import { useControls } from "../resources/use-controls.tsx";
 import { useLoaded, useSession } from "../session/session-context.ts";
 import { ClusterBackupsPanel } from "./cluster-backups-panel.tsx";
 import { KitPanel } from "./kit-panel.tsx";
@@ -35,7 +37,7 @@ export function BackupsPage() {
   const client = useClient();
   const { refreshes } = useSession();
   const may = useMay();
-  const loaded = useLoaded((peer, call) => peer.callWithRevision(listBackups, {}, call), [refreshes.value]);
+  const loaded = useLoaded((peer, call) => peer.call(listBackups, {}, call), [refreshes.value]);
   const submission = useSubmission(loaded.reload);
   const make = () => submission.run(() => client.call(createBackup, {}, { timeoutMs: 60_000 }));
   return (
@@ -57,7 +59,7 @@ export function BackupsPage() {
       </div>
       <SubmissionError of={submission} />
       <LoadedContent loaded={loaded}>
-        {({ revision, value: list }) => (
+        {(list) => (
           <>
             {list.hasRestoreStatus && <RestorePanel onDismissed={loaded.reload} />}
             <Summary list={list} />
@@ -66,7 +68,7 @@ export function BackupsPage() {
             <List list={list} onChange={loaded.reload} />
             <ClusterBackupsPanel list={list} onChange={loaded.reload} />
             <TargetsPanel list={list} onChange={loaded.reload} />
-            <SchedulePanel list={list} revision={revision} onChange={loaded.reload} />
+            <SchedulePanel list={list} onChange={loaded.reload} />
             {may("update", "backups") && (
               <Panel title="After a theft" manual="guides/replace-keys">
                 <p>
@@ -180,59 +182,31 @@ function List({ list, onChange }: BackupsProperties) {
   );
 }
 
-const intervals = [
-  ["6", "every 6 hours"],
-  ["24", "every day"],
-  ["168", "every week"],
-  ["never", "only manually"],
-] as const;
-const counts = ["7", "14", "30", "100"] as const;
+const schedule: Resource<BackupSchedule> = {
+  noun: "schedule",
+  contract,
+  get: listBackups,
+  within: "schedule",
+  save: scheduleBackups,
+  words: { edit: "Change the schedule…" },
+  fields: { everyHours: { hint: "Leave it empty to back up only by hand." }, keep: {} },
+};
 
-/** How often the mesh is backed up, and how many backups are kept. */
-function SchedulePanel({
-  list: { schedule },
-  onChange,
-  revision,
-}: BackupsProperties & { readonly revision: string }) {
-  const client = useClient();
-  const submission = useSubmission(onChange);
-  const mayChange = useMay()("update", "backups");
-  const change = (wanted: Partial<BackupSchedule>) =>
-    void submission.run(() =>
-      client.call(scheduleBackups, { ...schedule, ...wanted }, { ifMatch: revision }),
-    );
-  const interval = schedule.everyHours === null ? "never" : String(schedule.everyHours);
-  if (!mayChange) return null;
+/** How often the mesh is backed up, and how long backups are kept. */
+function SchedulePanel({ list, onChange }: BackupsProperties) {
+  const controls = useControls(schedule, { onChange });
+  const { everyHours, keep } = list.schedule;
+  const interval = everyHours === 1 ? "every hour" : `every ${everyHours} hours`;
   return (
     <Panel title="Schedule">
-      <SelectField
-        label="Back up"
-        value={interval}
-        choices={withCurrent(intervals, interval, `every ${interval} hours`)}
-        onChange={(text) => change({ everyHours: text === "never" ? null : Number(text) })}
-        problem={submission.problemOf("everyHours")}
+      <Facts
+        facts={[
+          ["Back up", everyHours === null ? "only by hand" : interval],
+          ["Keep", keep === 1 ? "1 day" : `${keep} days`],
+        ]}
       />
-      <SelectField
-        label="Keep"
-        value={String(schedule.keep)}
-        choices={withCurrent(
-          counts.map((count) => [count, `${count} days`] as const),
-          String(schedule.keep),
-          `${schedule.keep} days`,
-        )}
-        onChange={(text) => change({ keep: Number(text) })}
-        problem={submission.problemOf("keep")}
-      />
-      <SubmissionError of={submission} />
+      <div class="resource-buttons">{controls.of(list.schedule)}</div>
+      {controls.rest}
     </Panel>
   );
-}
-
-/** Adds the current value to the choices, since the API accepts values that the UI does not offer. */
-function withCurrent(
-  choices: readonly (readonly [string, string])[],
-  present: string,
-  label: string,
-): readonly (readonly [string, string])[] {
-  return choices.some(([value]) => value === present) ? choices : [...choices, [present, label]];
 }

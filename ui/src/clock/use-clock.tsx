@@ -15,7 +15,7 @@ export function useClock(): Loaded<ClockView> {
 }
 
 /** Gives the nodes this browser's time. Renders nothing for users who may not. */
-export function BrowserTimeButton({ clock }: { readonly clock: Loaded<ClockView> }) {
+export function BrowserTimeButton({ clock }: { readonly clock: Pick<Loaded<ClockView>, "reload"> }) {
   const client = useClient();
   const mayConfirm = useMay()("update", "mesh");
   const submission = useSubmission(clock.reload);

@@ -55,7 +55,7 @@ export function useRevisedSave(revision: string | null): Save {
   };
 }
 
-function isStale(error: unknown): boolean {
+export function isStale(error: unknown): boolean {
   if (!(error instanceof MeshError) || error.code !== "FAILED_PRECONDITION") return false;
   return error.details.fields?.some(({ field }) => field === REVISION_FIELD) === true;
 }

@@ -4,6 +4,9 @@ import { useContext, useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
 import { browserClock } from "../time/page-clock.ts";
 
+/** Thrown to stop a submission if the form itself shows why. */
+export const EXPLAINED = new MeshError("CANCELLED", "Nothing was saved");
+
 /** The state of a form's submission. */
 export interface Submission {
   readonly busy: boolean;
@@ -57,7 +60,7 @@ export function useSubmission(onDone?: () => void): Submission {
 
 /** The error to show above a form: null if every problem is shown beside its field, otherwise the whole message. */
 export function generalText(error: MeshError | null, shownFields: readonly string[]): string | null {
-  if (error === null) return null;
+  if (error === null || error === EXPLAINED) return null;
   const fields = problemsOf(error);
   const allShown =
     fields.length > 0 && fields.every(({ field }) => shownFields.some((shown) => isUnder(field, shown)));

@@ -1,23 +1,52 @@
+import * as contract from "@pi-controller/logs/contract";
 import {
-  disableForwarding,
   type ForwarderStatus,
   type ForwardingSettings,
-  getForwarding,
   listForwarders,
   syslogPort,
 } from "@pi-controller/logs/contract";
-import { useState } from "preact/hooks";
-import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { NodeName } from "../components/node-name.tsx";
 import { Facts, Section } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
-import { useClient, useMay } from "../context.ts";
-import { FormDialog } from "../forms/form.tsx";
-import { WithLatest } from "../forms/revision.tsx";
+import type { Resource } from "../resources/resource.ts";
+import { SettingSection } from "../resources/sections.tsx";
 import { useChanges, useLoaded } from "../session/session-context.ts";
-import { ForwardingDialog } from "./forwarding-dialog.tsx";
+
+const severities = contract.priorities.toReversed().map((name) => [name, `${name} and more severe`]);
+
+const forwarding: Resource<ForwardingSettings> = {
+  noun: "log forwarding",
+  contract,
+  get: contract.getForwarding,
+  within: "settings",
+  save: contract.setForwarding,
+  remove: contract.disableForwarding,
+  words: { add: "Set up…", edit: "Change…", remove: "Turn off…" },
+  fields: {
+    host: { hint: "Its name or IP address. It receives whatever programs log, secrets included" },
+    transport: { choices: { tls: "TLS", tcp: "TCP, not encrypted" } },
+    port: { placeholder: "6514 for TLS, 514 for TCP" },
+    ca: {
+      hint: "Leave it empty if a public CA signed the server’s certificate",
+      placeholder: "-----BEGIN CERTIFICATE-----",
+      isMultiline: true,
+      when: ({ transport }) => transport === "tls",
+    },
+    priority: { choices: { "": "all", ...Object.fromEntries(severities) } },
+    units: { hint: "Such as ssh, kernel. Leave it empty for all" },
+    framing: {
+      hint: "Try the other one if the server stores nothing",
+      choices: { "octet-counting": "Octet counting", newline: "One message per line" },
+    },
+    maxLineBytes: { placeholder: String(contract.DEFAULT_MAX_LINE_BYTES) },
+  },
+  useRemoval: () => ({
+    title: "Turn off log forwarding?",
+    fields: <p>The settings are deleted. Anything logged while forwarding is off will not be sent later.</p>,
+  }),
+};
 
 /** The membership state whose colour a badge takes. */
 const looks: Readonly<Record<ForwarderStatus["state"], string>> = {
@@ -31,66 +60,17 @@ const looks: Readonly<Record<ForwarderStatus["state"], string>> = {
 
 /** Where the nodes send their journals, and how each of them is doing. */
 export function ForwardingSection() {
-  const client = useClient();
-  const mayChange = useMay()("update", "log-forwarding");
-  const [dialog, setDialog] = useState<"edit" | "disable" | null>(null);
-  const refresh = useChanges(() => false, 1);
-  const loaded = useLoaded((peer, call) => peer.call(getForwarding, {}, call), [refresh]);
-  const settings = loaded.value?.settings ?? null;
-  const callbacks = { onDone: loaded.reload, onClose: () => setDialog(null) };
   return (
-    <>
-      <Section
-        title="Syslog server"
-        lead="Every node sends its own journal, and catches up after an outage."
-        actions={
-          mayChange &&
-          loaded.value !== null && (
-            <>
-              <Button
-                text={settings === null ? "Set up…" : "Change…"}
-                look="primary"
-                onClick={() => setDialog("edit")}
-              />
-              {settings !== null && <Button text="Turn off…" onClick={() => setDialog("disable")} />}
-            </>
-          )
-        }
-      >
-        <LoadedContent loaded={loaded}>
-          {() =>
-            settings === null ? (
-              <p class="empty">Logs are not forwarded.</p>
-            ) : (
-              <SettingsFacts settings={settings} />
-            )
-          }
-        </LoadedContent>
-      </Section>
-      {settings !== null && <NodeStates key={JSON.stringify(settings)} refresh={refresh} />}
-      {dialog === "edit" && (
-        <WithLatest
-          load={(peer, call) => peer.callWithRevision(getForwarding, {}, call)}
-          onClose={callbacks.onClose}
-        >
-          {(latest, revision) => (
-            <ForwardingDialog settings={latest.settings} revision={revision} {...callbacks} />
-          )}
-        </WithLatest>
-      )}
-      {dialog === "disable" && (
-        <FormDialog
-          title="Turn off log forwarding"
-          action="Turn off"
-          busyText="Turning off…"
-          danger
-          onSubmit={() => client.call(disableForwarding, {})}
-          {...callbacks}
-        >
-          <p>The settings are deleted. Anything logged while forwarding is off will not be sent later.</p>
-        </FormDialog>
-      )}
-    </>
+    <SettingSection
+      resource={forwarding}
+      title="Syslog server"
+      lead="Every node sends its own journal, and catches up after an outage."
+      manual="guides/logs#forwarding-to-syslog"
+      empty="Logs are not forwarded."
+      after={() => <NodeStates />}
+    >
+      {(settings) => <SettingsFacts settings={settings} />}
+    </SettingSection>
   );
 }
 
@@ -109,7 +89,8 @@ function SettingsFacts({ settings }: { readonly settings: ForwardingSettings }) 
   );
 }
 
-function NodeStates({ refresh }: { readonly refresh: string }) {
+function NodeStates() {
+  const refresh = useChanges(() => false, 1);
   const loaded = useLoaded((client, call) => client.call(listForwarders, {}, call), [refresh]);
   return (
     <Section

@@ -1,19 +1,26 @@
 import { PageHelp } from "../components/page-help.tsx";
 import "./mesh.css";
 import { type MeshView, membershipStateLabels, membershipStateSchema } from "@pi-controller/schema";
+import { ClockPanel } from "../clock/clock-panel.tsx";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
 import { NoDataYet } from "../components/loaded-content.tsx";
 import { NodeName } from "../components/node-name.tsx";
+import { lazyPage } from "../components/pages.tsx";
 import { CodeList, type Fact, Facts, Panel } from "../components/panel.tsx";
 import { Ago } from "../components/time.tsx";
 import { Parts } from "../features/parts.tsx";
 import { compareText } from "../format/names.ts";
 import { formatBytes, formatMilliseconds } from "../format/quantity.ts";
 import { formatMoment } from "../format/time.ts";
+import { LocationPanel } from "../location/location-panel.tsx";
+import { AddressPanel } from "../mesh-address/address-panel.tsx";
 import { nodePath } from "../nodes/paths.ts";
 import { useNameOf, useSession } from "../session/session-context.ts";
+import { TimeZonePanel } from "../time-zone/time-zone-panel.tsx";
 import { LeavePanel } from "./leave-panel.tsx";
+
+const OtherKinds = lazyPage(async () => (await import("../resources/other-kinds.tsx")).OtherKinds, null);
 
 export function MeshPage() {
   const { mesh } = useSession();
@@ -35,6 +42,11 @@ export function MeshPage() {
           <Facts facts={stateFacts(view)} />
         </Panel>
       </div>
+      <ClockPanel />
+      <TimeZonePanel />
+      <LocationPanel />
+      <AddressPanel />
+      <OtherKinds />
       <Parts select={(feature) => feature.meshPanels} properties={{}} />
       <Connections view={view} />
       <Discovery view={view} />

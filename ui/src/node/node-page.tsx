@@ -10,9 +10,10 @@ import { useMay, useMayWithAuthority } from "../context.ts";
 import { Parts } from "../features/parts.tsx";
 import { formatDuration } from "../format/time.ts";
 import { nodePath } from "../nodes/paths.ts";
+import { useControls } from "../resources/use-controls.tsx";
 import { navigate } from "../route/location.ts";
 import { useAge, useSession } from "../session/session-context.ts";
-import { EditDialog } from "./edit-dialog.tsx";
+import { nodeResource } from "./node-resource.tsx";
 import { RemoveDialog, RevokeDialog } from "./removal-dialogs.tsx";
 
 /** Everything about one node. */
@@ -58,13 +59,15 @@ function useSuccessor(
 
 function NodeDetails({ node }: { readonly node: NodeView }) {
   const { lost } = useSession();
-  const [open, setOpen] = useState<"edit" | "remove" | "revoke" | null>(null);
+  const [open, setOpen] = useState<"remove" | "revoke" | null>(null);
   // The panels poll the node, which disappears before the revocation is answered.
   const [isRevoking, setIsRevoking] = useState(false);
   const may = useMay();
   // A peer holds keys, so it must be revoked and not just removed.
   const mayRevoke = useMayWithAuthority()("revoke", "nodes", node.id) && node.kind === "peer";
   const mayRemove = node.kind === "manual" && may("delete", "nodes", node.id);
+  // The session reads the nodes again by itself.
+  const controls = useControls(nodeResource, { onChange: () => {} });
   const close = () => setOpen(null);
   return (
     <>
@@ -77,9 +80,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
         <Labels labels={{ ...node.labels, ...node.labelTexts }} />
         <PageHelp />
         <div class="title-actions">
-          {may("update", "nodes", node.id) && (
-            <Button text="Edit" icon="pencil" disabled={lost.value} onClick={() => setOpen("edit")} />
-          )}
+          {controls.of(node)}
           {mayRemove && (
             <Button
               text="Remove"
@@ -107,9 +108,9 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
           )}
         </div>
       </div>
+      {controls.rest}
       <MembershipSummary node={node} />
       {!isRevoking && <Parts select={(feature) => feature.nodePanels} properties={{ node }} />}
-      {open === "edit" && <EditDialog id={node.id} onClose={close} />}
       {open === "remove" && <RemoveDialog node={node} onClose={close} />}
       {open === "revoke" && <RevokeDialog node={node} onClose={close} onRevoking={setIsRevoking} />}
     </>

@@ -6,12 +6,12 @@ import {
 } from "@pi-controller/problems/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
-import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { useClient } from "../context.ts";
 import { ConfirmPassword } from "../forms/fields.tsx";
 import { CONFIRMED, type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { useSubmission } from "../forms/submission.tsx";
+import { Author, Differences } from "../resources/differences.tsx";
 import { useLoaded } from "../session/session-context.ts";
 
 /** Compares a lost edit with the one in effect, and restores or discards it. */
@@ -53,27 +53,24 @@ export function ConflictDialog({ id, onClose, onDone }: DialogCallbacks & { read
   );
 }
 
-function Comparison({
-  conflict: { current, differences, lost, remedy },
-}: {
-  readonly conflict: ConflictView;
-}) {
+function Comparison({ conflict }: { readonly conflict: ConflictView }) {
+  const { kind, remedy, versions } = conflict;
   return (
     <div class="stack">
       <p>
-        <b>{lost}</b>
-        {lost !== current && ` (in effect: ${current})`}
+        Lost: <b>{conflict.lost}</b>
+        <Author {...versions.lost} />
       </p>
-      <ListTable
-        label="Differences"
-        rows={differences}
-        keyOf={({ field }) => field}
+      <p>
+        In effect: <b>{conflict.current}</b>
+        <Author {...versions.current} />
+      </p>
+      <Differences
+        noun={kind}
+        before={versions.lost.content}
+        after={versions.current.content}
+        headings={["Lost edit", "In effect"]}
         empty="No setting differs."
-        columns={[
-          { label: "Setting", cell: ({ field }) => field },
-          { label: "Lost edit", cell: (difference) => difference.lost },
-          { label: "In effect", cell: (difference) => difference.current },
-        ]}
       />
       <p>{remedy ?? "Restoring replaces the version in effect as a whole."}</p>
     </div>

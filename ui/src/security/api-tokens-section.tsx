@@ -1,7 +1,9 @@
 import {
+  apiTokenHistory,
   approveTerminalLogin,
   createApiToken,
   findTerminalLogin,
+  getApiToken,
   listApiTokens,
   revokeApiToken,
 } from "@pi-controller/access/contract";
@@ -9,115 +11,29 @@ import {
   type ApiTokenView,
   apiTokenRequestSchema,
   type NewApiToken,
-  parseInput,
   type TerminalLoginView,
 } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { CredentialBadge } from "../components/badges.tsx";
 import { Button } from "../components/button.tsx";
 import { DoneDialog } from "../components/dialog.tsx";
-import { LoadedTable } from "../components/list-table.tsx";
-import { List, Section } from "../components/panel.tsx";
 import { FromNow } from "../components/time.tsx";
 import { OwnOrAllChoice } from "../components/toolbar.tsx";
 import { UserName } from "../components/user-name.tsx";
 import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../context.ts";
 import { DownloadButton } from "../forms/download-button.tsx";
 import { ConfirmPassword, Field, SelectField, useDraft } from "../forms/fields.tsx";
-import { CONFIRMED, type DialogCallbacks, FormDialog, PasswordDialog } from "../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { NameField } from "../forms/name-field.tsx";
+import { EditDialog } from "../resources/dialogs.tsx";
+import { FieldValue } from "../resources/differences.tsx";
+import { resourceOf } from "../resources/resource.ts";
+import { ResourceList } from "../resources/sections.tsx";
 import { query, replaceQuery } from "../route/location.ts";
 import { useLoaded, useNameOf } from "../session/session-context.ts";
 import { RuleEditor } from "./roles/rule-editor.tsx";
-import { addDraft, type RuleDraft, rulesOf, ruleText } from "./roles/rules.ts";
+import { addDraft, rulesOf } from "./roles/rules.ts";
 import { ShownOnceDialog } from "./shown-once-dialog.tsx";
-import { RemovalDialog } from "./signatures/theft-choice.tsx";
-
-/** The user's API tokens, or those of all users. */
-export function ApiTokensSection() {
-  const client = useClient();
-  const { userId } = usePrincipal();
-  const mayAll = useMay()("list", "api-tokens");
-  const mayRevokeAll = useMayWithAuthority()("revoke", "api-tokens");
-  const [all, setAll] = useState(false);
-  const loaded = useLoaded(
-    async (peer, call) => (await peer.call(listApiTokens, all ? { all: "true" } : {}, call)).items,
-    [all],
-  );
-  const [creating, setCreating] = useState(false);
-  const [revoking, setRevoking] = useState<ApiTokenView | null>(null);
-  const nameOf = useNameOf();
-  return (
-    <Section
-      title={all ? "API tokens of all users" : "Your API tokens"}
-      lead="For programs and scripts. They send it as a bearer token, and it works on every node of the mesh."
-      actions={
-        // A user who exists only at an OpenID provider has no key to sign a token with.
-        userId !== null && (
-          <>
-            <Button text="Log in a terminal" onClick={() => replaceQuery({ terminal: "login" })} />
-            <Button text="New API token" icon="plus" look="primary" onClick={() => setCreating(true)} />
-          </>
-        )
-      }
-    >
-      {mayAll && <OwnOrAllChoice all={all} onChange={setAll} />}
-      <LoadedTable
-        label="API tokens"
-        loaded={loaded}
-        keyOf={({ id }) => id}
-        empty={<p>No API tokens yet.</p>}
-        columns={[
-          {
-            label: "Name",
-            cell: ({ id, name }) => (
-              <>
-                <b>{name}</b> <code>{id}</code>
-              </>
-            ),
-          },
-          ...(all
-            ? [{ label: "User", cell: ({ userName }: ApiTokenView) => <UserName name={userName} /> }]
-            : []),
-          { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
-          { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
-          { label: "Rights", cell: scopeOf },
-          { label: "Created on", cell: ({ node }) => nameOf(node) },
-        ]}
-        actions={(token) =>
-          token.state !== "revoked" &&
-          (token.userId === userId || mayRevokeAll) && (
-            <Button text="Revoke" of={token.name} look="danger" onClick={() => setRevoking(token)} />
-          )
-        }
-      />
-      {userId !== null && query.value.has("terminal") && (
-        <TerminalLoginDialog onDone={loaded.reload} onClose={() => replaceQuery({ terminal: null })} />
-      )}
-      <div>
-        <DownloadButton path="/api/v2/openapi.json" text="OpenAPI document" />
-      </div>
-      {creating && <CreateApiTokenDialog onDone={loaded.reload} onClose={() => setCreating(false)} />}
-      {revoking !== null && (
-        <RemovalDialog
-          title={`Revoke API token ${revoking.name}?`}
-          action="Revoke token"
-          busyText="Revoking…"
-          onClose={() => setRevoking(null)}
-          onSubmit={(request) => client.call(revokeApiToken, { ...request, id: revoking.id }, CONFIRMED)}
-          onDone={loaded.reload}
-        >
-          <p>Programs that use it lose access to all nodes within seconds.</p>
-        </RemovalDialog>
-      )}
-    </Section>
-  );
-}
-
-function scopeOf({ scope }: ApiTokenView) {
-  if (scope === null) return "same as the user";
-  return <List look="plain" items={scope.map(ruleText)} />;
-}
 
 const lifetimes = [
   ["1", "1 day"],
@@ -127,55 +43,131 @@ const lifetimes = [
   ["3650", "10 years"],
 ] as const;
 
-/** Creates an API token for the logged-in user, and shows it once. */
-export function CreateApiTokenDialog({ onDone, onClose }: DialogCallbacks) {
-  const client = useClient();
-  const [draft, field] = useDraft({ name: "", days: "90" });
-  const [limited, setLimited] = useState(false);
-  const [drafts, setDrafts] = useState<readonly RuleDraft[]>(() => addDraft([]));
-  const [created, setCreated] = useState<NewApiToken | null>(null);
-  const create = async (password: string) => {
+const tokens = resourceOf({
+  noun: "token",
+  // Without `undo`, which only revokes.
+  contract: { apiTokenHistory },
+  get: getApiToken,
+  remove: revokeApiToken,
+  words: { add: "New API token", remove: "Revoke" },
+  draftOf: (_token?: ApiTokenView) => ({ name: "", days: "90", rights: "all", drafts: addDraft([]) }),
+  titleOf: ({ name }) => name,
+  useForm({ draft: { days, drafts, name, rights }, field }) {
+    const [created, setCreated] = useState<NewApiToken | null>(null);
+    const isLimited = rights === "limited";
     const request = {
-      name: draft.name.trim(),
-      expiresInDays: Number(draft.days),
-      ...(limited ? { scope: rulesOf(drafts) } : {}),
-      password,
+      name: name.trim(),
+      expiresInDays: Number(days),
+      ...(isLimited && { scope: rulesOf(drafts) }),
     };
-    const parsed = parseInput(apiTokenRequestSchema, request, "API token");
-    setCreated(await client.call(createApiToken, parsed, CONFIRMED));
-    onDone();
-  };
-  if (created !== null) return <CreatedDialog token={created} onClose={onClose} />;
-  return (
-    <PasswordDialog
-      title="New API token"
-      action="Create token"
-      wide={limited}
-      busyText="Creating…"
-      onSubmit={create}
-      onClose={onClose}
-    >
-      <NameField
-        label="Name"
-        schema={apiTokenRequestSchema.shape.name}
-        {...field("name")}
-        autoFocus
-        placeholder="backup script"
-        hint="Helps you remember what uses this token."
-      />
-      <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
-      <SelectField
-        label="Rights"
-        value={limited ? "limited" : "all"}
-        onChange={(value) => setLimited(value === "limited")}
-        choices={[
-          ["all", "Same as yours"],
-          ["limited", "Only some of yours"],
-        ]}
-      />
-      {limited && <RuleEditor legend="Token rights" drafts={drafts} onChange={setDrafts} name="scope" />}
-    </PasswordDialog>
+    return {
+      action: "Create token",
+      busyText: "Creating…",
+      wide: isLimited,
+      async submit(send) {
+        setCreated(await send(createApiToken, request));
+        return false;
+      },
+      outcome: created !== null && ((onClose) => <CreatedDialog token={created} onClose={onClose} />),
+      fields: (
+        <>
+          <NameField
+            label="Name"
+            schema={apiTokenRequestSchema.shape.name}
+            {...field("name")}
+            autoFocus
+            placeholder="backup script"
+            hint="Helps you remember what uses this token."
+          />
+          <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
+          <SelectField
+            label="Rights"
+            {...field("rights")}
+            choices={[
+              ["all", "Same as yours"],
+              ["limited", "Only some of yours"],
+            ]}
+          />
+          {isLimited && (
+            <RuleEditor
+              legend="Token rights"
+              drafts={drafts}
+              onChange={field("drafts").onChange}
+              name="scope"
+            />
+          )}
+        </>
+      ),
+    };
+  },
+  useRemoval: () => ({ fields: <p>Programs that use it lose access to all nodes within seconds.</p> }),
+});
+
+/** The user's API tokens, or those of all users. */
+export function ApiTokensSection() {
+  const { userId } = usePrincipal();
+  const mayAll = useMay()("list", "api-tokens");
+  const mayRevokeAll = useMayWithAuthority()("revoke", "api-tokens");
+  const [all, setAll] = useState(false);
+  const loaded = useLoaded(
+    async (peer, call) => (await peer.call(listApiTokens, all ? { all: "true" } : {}, call)).items,
+    [all],
   );
+  const nameOf = useNameOf();
+  // A user who exists only at an OpenID provider has no key to sign a token with.
+  const mayCreate = userId !== null;
+  const resource: typeof tokens = {
+    ...tokens,
+    ...(mayCreate && { create: createApiToken }),
+    mayRemove: (token) => token.state !== "revoked" && (token.userId === userId || mayRevokeAll),
+    columns: [
+      {
+        label: "Name",
+        cell: ({ id, name }) => (
+          <>
+            <b>{name}</b> <code>{id}</code>
+          </>
+        ),
+      },
+      ...(all ? [{ label: "User", cell: ({ userName }: ApiTokenView) => <UserName name={userName} /> }] : []),
+      { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
+      { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
+      {
+        label: "Rights",
+        cell: (token) =>
+          token.scope === null ? "same as the user" : <FieldValue field="scope" of={token} />,
+      },
+      { label: "Created on", cell: ({ node }) => nameOf(node) },
+    ],
+  };
+  return (
+    <>
+      <ResourceList
+        resource={resource}
+        loaded={loaded}
+        label="API tokens"
+        empty="No API tokens yet."
+        title={all ? "API tokens of all users" : "Your API tokens"}
+        lead="For programs and scripts. They send it as a bearer token, and it works on every node of the mesh."
+        actions={
+          mayCreate && <Button text="Log in a terminal" onClick={() => replaceQuery({ terminal: "login" })} />
+        }
+      >
+        {mayAll && <OwnOrAllChoice all={all} onChange={setAll} />}
+      </ResourceList>
+      {mayCreate && query.value.has("terminal") && (
+        <TerminalLoginDialog onDone={loaded.reload} onClose={() => replaceQuery({ terminal: null })} />
+      )}
+      <div>
+        <DownloadButton path="/api/v2/openapi.json" text="OpenAPI document" />
+      </div>
+    </>
+  );
+}
+
+/** Creates an API token for the logged-in user, and shows it once. */
+export function CreateApiTokenDialog(callbacks: DialogCallbacks) {
+  return <EditDialog resource={{ ...tokens, create: createApiToken }} {...callbacks} />;
 }
 
 function CreatedDialog({ token, onClose }: { readonly token: NewApiToken; readonly onClose: () => void }) {

@@ -1,4 +1,5 @@
-import { type StopList, unprotectedDeviceText } from "@pi-controller/pins/contract";
+import type { StopList } from "@pi-controller/pins/contract";
+import { unprotectedDeviceText } from "@pi-controller/pins/contract/texts";
 
 /** Names the I2C and SPI devices that a stop could not switch off. */
 export function UnprotectedDevices({ list: { unprotected } }: { readonly list: StopList }) {

@@ -1,32 +1,21 @@
-import {
-  deleteTemplate,
-  getTemplate,
-  listTemplates,
-  progressText,
-  selectorText,
-  type Template,
-} from "@pi-controller/templates/contract";
-import { useState } from "preact/hooks";
-import { Button } from "../components/button.tsx";
+import { listTemplates, progressText, selectorText, type Template } from "@pi-controller/templates/contract";
+import type { ComponentChildren } from "preact";
 import { ListTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
 import { NodeName } from "../components/node-name.tsx";
 import { PageHelp } from "../components/page-help.tsx";
 import { Section } from "../components/panel.tsx";
-import { useClient, useMay } from "../context.ts";
-import { FormDialog } from "../forms/form.tsx";
-import { WithLatest } from "../forms/revision.tsx";
+import { useControls } from "../resources/use-controls.tsx";
 import { useChanges } from "../session/session-context.ts";
 import { usePolled } from "../session/use-polled.ts";
-import { TemplateDialog } from "./template-dialog.tsx";
+import { templateResource } from "./template-form.tsx";
 
 export function TemplatesPage() {
-  const may = useMay();
   const loaded = usePolled(
     async (client, call) => (await client.call(listTemplates, {}, call)).items,
     useChanges(({ type }) => type === "cluster.node.updated", 3),
   );
-  const [isAdding, setAdding] = useState(false);
+  const controls = useControls(templateResource, { onChange: loaded.reload });
   return (
     <>
       <div class="title">
@@ -37,51 +26,30 @@ export function TemplatesPage() {
         A template gives its devices and rules to every node with its labels. A node that is off, or gets the
         labels later, catches up by itself.
       </p>
-      {may("update", "node-templates") && (
-        <div class="actions actions-left">
-          <Button text="Add template…" look="primary" onClick={() => setAdding(true)} />
-        </div>
-      )}
+      <div class="resource-buttons">{controls.general}</div>
+      {controls.rest}
       <LoadedContent loaded={loaded}>
         {(templates) =>
           templates.map((template) => (
-            <TemplateSection key={template.name} template={template} onDone={loaded.reload} />
+            <TemplateSection key={template.name} template={template} buttons={controls.of(template)} />
           ))
         }
       </LoadedContent>
-      {isAdding && (
-        <TemplateDialog
-          template={undefined}
-          revision={null}
-          onDone={loaded.reload}
-          onClose={() => setAdding(false)}
-        />
-      )}
     </>
   );
 }
 
-function TemplateSection({ onDone, template }: { readonly template: Template; readonly onDone: () => void }) {
-  const client = useClient();
-  const may = useMay();
-  const [dialog, setDialog] = useState<"delete" | "edit" | null>(null);
+function TemplateSection({
+  buttons,
+  template,
+}: Readonly<{ template: Template; buttons: ComponentChildren }>) {
   const { isDeleted = false, labels, name, nodes } = template;
-  const callbacks = { onDone, onClose: () => setDialog(null) };
   const target = isDeleted ? "Deleted, but not on all nodes yet" : `For ${selectorText(labels)}`;
   return (
     <Section
       title={name}
       lead={`${target}. Nodes: ${progressText(template)}.`}
-      actions={
-        <>
-          {!isDeleted && may("update", "node-templates", name) && (
-            <Button text="Edit" of={name} onClick={() => setDialog("edit")} />
-          )}
-          {may("delete", "node-templates", name) && (
-            <Button text="Delete" of={name} look="danger" onClick={() => setDialog("delete")} />
-          )}
-        </>
-      }
+      actions={<div class="resource-buttons">{buttons}</div>}
     >
       <ListTable
         label={`Nodes of ${name}`}
@@ -111,29 +79,6 @@ function TemplateSection({ onDone, template }: { readonly template: Template; re
           { label: "Rules", cell: ({ rules }) => rules.join(", ") || "none" },
         ]}
       />
-      {dialog === "edit" && (
-        <WithLatest
-          load={(peer, call) => peer.callWithRevision(getTemplate, { name }, call)}
-          onClose={callbacks.onClose}
-        >
-          {(latest, revision) => <TemplateDialog template={latest} revision={revision} {...callbacks} />}
-        </WithLatest>
-      )}
-      {dialog === "delete" && (
-        <FormDialog
-          title={`Delete ${name}?`}
-          action="Delete template"
-          busyText="Deleting…"
-          danger
-          onSubmit={() => client.call(deleteTemplate, { name })}
-          {...callbacks}
-        >
-          <p>
-            Its nodes delete the devices and rules that it has made. To keep those, remove the nodes' labels
-            first.
-          </p>
-        </FormDialog>
-      )}
     </Section>
   );
 }

@@ -1,84 +1,55 @@
-import { getTimeZone, otherZonesText, setTimeZone, type ZonedItem } from "@pi-controller/nodes/contract";
+import * as contract from "@pi-controller/nodes/contract";
 import { useState } from "preact/hooks";
-import { Button } from "../components/button.tsx";
-import { LoadedContent } from "../components/loaded-content.tsx";
-import { useClient, useMay } from "../context.ts";
-import { FormDialog } from "../forms/form.tsx";
-import { useRevisedSave, WithLatest } from "../forms/revision.tsx";
-import { useSession } from "../session/session-context.ts";
+import { DoneDialog } from "../components/dialog.tsx";
+import { resourceOf } from "../resources/resource.ts";
+import { SettingSection } from "../resources/sections.tsx";
 import { browserTimeZone } from "./browser-time-zone.ts";
 import { TimeZoneField } from "./time-zone-field.tsx";
-import { useMeshTimeZone } from "./use-time-zone.ts";
 
-/** Shows the mesh's time zone, and lets admins change it. */
+const zone = resourceOf({
+  noun: "time zone",
+  contract,
+  get: contract.getTimeZone,
+  save: contract.setTimeZone,
+  words: { edit: "Change time zone" },
+  draftOf: (view?: { readonly timeZone: string | null }) => ({
+    timeZone: view?.timeZone ?? browserTimeZone(),
+  }),
+  useForm({ draft, field }) {
+    const [note, setNote] = useState<string | null>(null);
+    return {
+      async submit(send) {
+        const text = contract.otherZonesText((await send(contract.setTimeZone, draft)).inOtherZones);
+        setNote(text);
+        return text === null;
+      },
+      outcome:
+        note !== null &&
+        ((onClose) => (
+          <DoneDialog title="Saved" onClose={onClose}>
+            {note}
+          </DoneDialog>
+        )),
+      fields: (
+        <TimeZoneField
+          {...field("timeZone")}
+          hint="For alerts, history and CSV files. Time rules and your own schedules follow it, unless they name a zone."
+        />
+      ),
+    };
+  },
+});
+
 export function TimeZonePanel() {
-  const { lost } = useSession();
-  const mayChange = useMay()("update", "mesh");
-  const loaded = useMeshTimeZone();
-  const [isOpen, setOpen] = useState(false);
-  const close = () => setOpen(false);
-  const [kept, setKept] = useState<string | null>(null);
   return (
-    <section class="panel" aria-label="Time zone">
-      <div class="panel-title">
-        <h2>Time zone</h2>
-        {mayChange && <Button text="Change time zone" disabled={lost.value} onClick={() => setOpen(true)} />}
-      </div>
-      <LoadedContent loaded={loaded}>
-        {({ timeZone }) => (
-          <p>
-            <b>{timeZone ?? "None"}</b>{" "}
-            <span class="muted">This page shows times in your browser’s zone, {browserTimeZone()}.</span>
-          </p>
-        )}
-      </LoadedContent>
-      {kept !== null && <p role="status">{kept}</p>}
-      {isOpen && (
-        <WithLatest load={(peer, call) => peer.callWithRevision(getTimeZone, {}, call)} onClose={close}>
-          {({ timeZone }, revision) => (
-            <TimeZoneDialog
-              present={timeZone}
-              revision={revision}
-              onSet={(chosen, inOtherZones) => {
-                loaded.replace({ timeZone: chosen });
-                setKept(otherZonesText(inOtherZones));
-              }}
-              onClose={close}
-            />
-          )}
-        </WithLatest>
-      )}
-    </section>
-  );
-}
-
-interface DialogProperties {
-  readonly present: string | null;
-  readonly revision: string | null;
-  readonly onSet: (timeZone: string, inOtherZones: ZonedItem[]) => void;
-  readonly onClose: () => void;
-}
-
-function TimeZoneDialog({ present, revision, onSet, onClose }: DialogProperties) {
-  const client = useClient();
-  const revised = useRevisedSave(revision);
-  const [chosen, setChosen] = useState(present ?? browserTimeZone());
-  return (
-    <FormDialog
-      title="Change the time zone"
+    <SettingSection
+      resource={zone}
+      title="Time zone"
+      lead={`This page shows times in your browser’s zone, ${browserTimeZone()}.`}
       manual="guides/time"
-      action="Save"
-      busyText="Saving…"
-      onSubmit={() => revised((options) => client.call(setTimeZone, { timeZone: chosen }, options))}
-      onDone={({ inOtherZones, timeZone }) => onSet(timeZone, inOtherZones)}
-      onClose={onClose}
+      events="mesh.time-zone."
     >
-      <TimeZoneField
-        name="timeZone"
-        value={chosen}
-        onChange={setChosen}
-        hint="For alerts, history and CSV files. Time rules and your own schedules follow it, unless they name a zone."
-      />
-    </FormDialog>
+      {({ timeZone }) => <b>{timeZone ?? "None"}</b>}
+    </SettingSection>
   );
 }

@@ -1,96 +1,130 @@
 import "./workloads.css";
-import { deleteQuota, listQuotas, type Quota } from "@pi-controller/workloads/contract";
-import { useState } from "preact/hooks";
-import { Button } from "../components/button.tsx";
-import { LoadedTable } from "../components/list-table.tsx";
+import { withDecimalPoint } from "@pi-controller/schema";
+import type { Quota } from "@pi-controller/workloads/contract";
+import * as contract from "@pi-controller/workloads/contract";
 import { Meter } from "../components/measurements.tsx";
-import { List, Section } from "../components/panel.tsx";
-import { useClient, useMay } from "../context.ts";
-import { FormDialog } from "../forms/form.tsx";
-import { useChanges } from "../session/session-context.ts";
-import { usePolled } from "../session/use-polled.ts";
-import { QuotaDialog, resourceLabel } from "./quota-dialog.tsx";
+import { List } from "../components/panel.tsx";
+import { Checkbox, Field } from "../forms/fields.tsx";
+import { NameField } from "../forms/name-field.tsx";
+import { resourceOf } from "../resources/resource.ts";
+import { ResourceList } from "../resources/sections.tsx";
 
-const POLL_EVERY_REFRESHES = 5;
+const labels: ReadonlyMap<string, string> = new Map([
+  ["requests.cpu", "CPU requests"],
+  ["requests.memory", "Memory requests"],
+  ["limits.memory", "Memory limits"],
+  ["requests.storage", "Storage"],
+  ["pods", "Pods"],
+]);
 
-type Open =
-  { readonly kind: "set"; readonly quota?: Quota } | { readonly kind: "remove"; readonly quota: Quota };
+/** @param name a Kubernetes resource name, such as `requests.cpu` */
+function resourceLabel(name: string): string {
+  return labels.get(name) ?? name;
+}
+
+function draftOf(quota: Quota | undefined) {
+  const limitOf = (resource: string) => quota?.resources.find(({ name }) => name === resource)?.limit ?? "";
+  return {
+    namespace: quota?.namespace ?? "",
+    createNamespace: false,
+    cpu: limitOf("requests.cpu"),
+    memory: limitOf("requests.memory"),
+    memoryLimit: limitOf("limits.memory"),
+    storage: limitOf("requests.storage"),
+    // Kubernetes writes 1000 as 1k.
+    pods: limitOf("pods").replace(/k$/, "000"),
+    defaultCpu: quota?.defaults["requests.cpu"] ?? "",
+    defaultMemory: quota?.defaults["requests.memory"] ?? "",
+    defaultMemoryLimit: quota?.defaults["limits.memory"] ?? "",
+  };
+}
+
+const quotas = resourceOf({
+  noun: "quota",
+  contract,
+  list: contract.listQuotas,
+  get: contract.getQuota,
+  save: contract.setQuota,
+  remove: contract.deleteQuota,
+  words: { add: "Add quota", remove: "Remove" },
+  draftOf,
+  titleOf: ({ isManaged, name, namespace }) => `quota ${isManaged ? "" : `${name} `}of ${namespace}`,
+  mayEdit: ({ isManaged }) => isManaged,
+  mayRemove: ({ isManaged }) => isManaged,
+  useRemoval: () => ({ fields: <p>Its pods can then use all of the cluster.</p> }),
+  columns: [
+    {
+      label: "Namespace",
+      cell: ({ isManaged, name, namespace }) => (isManaged ? namespace : `${namespace} (${name})`),
+    },
+    { label: "Usage", cell: (quota) => <Usage quota={quota} /> },
+    {
+      label: "Default per container",
+      cell: ({ defaults }) => (
+        <List
+          look="plain"
+          items={Object.entries(defaults).map(([name, amount]) => `${resourceLabel(name)}: ${amount}`)}
+        />
+      ),
+    },
+  ],
+  useForm({ draft, field, row: quota }) {
+    const { createNamespace, namespace, pods, ...amounts } = draft;
+    const filledIn = Object.entries(amounts).flatMap(([name, text]) =>
+      text.trim() === "" ? [] : [[name, withDecimalPoint(text)] as const],
+    );
+    return {
+      wide: true,
+      disabled: namespace.trim() === "",
+      input: {
+        ...Object.fromEntries(filledIn),
+        namespace: namespace.trim(),
+        createNamespace,
+        pods: pods.trim() === "" ? undefined : Number(pods),
+      },
+      fields: (
+        <>
+          {quota === undefined && (
+            <>
+              <NameField
+                label="Namespace"
+                hint="Apps run in the namespace “apps”."
+                autoFocus
+                {...field("namespace")}
+              />
+              <Checkbox {...field("createNamespace")}>Create it if it does not exist</Checkbox>
+            </>
+          )}
+          <p class="muted">Totals for all its pods. An empty field means no limit.</p>
+          <div class="field-grid">
+            <Field label="CPU requests" placeholder="2 or 500m" {...field("cpu")} />
+            <Field label="Memory requests" placeholder="2Gi" {...field("memory")} />
+            <Field label="Memory limits" placeholder="4Gi" {...field("memoryLimit")} />
+            <Field label="Storage" placeholder="20Gi" {...field("storage")} />
+            <Field label="Pods" inputMode="numeric" {...field("pods")} />
+          </div>
+          <p class="muted">Defaults for containers that do not specify their own.</p>
+          <div class="field-grid">
+            <Field label="Default CPU request" placeholder="50m" {...field("defaultCpu")} />
+            <Field label="Default memory request" placeholder="32Mi" {...field("defaultMemory")} />
+            <Field label="Default memory limit" placeholder="256Mi" {...field("defaultMemoryLimit")} />
+          </div>
+        </>
+      ),
+    };
+  },
+});
 
 /** The resource quotas of a cluster's namespaces, with their usage. */
 export function QuotasPanel({ cluster }: { readonly cluster: string }) {
-  const client = useClient();
-  const may = useMay();
-  const changes = useChanges(() => false, POLL_EVERY_REFRESHES);
-  const loaded = usePolled(
-    async (peer, call) => (await peer.call(listQuotas, { cluster }, call)).items,
-    changes,
-    [cluster],
-  );
-  const [open, setOpen] = useState<Open | null>(null);
-  const dialog = { onDone: loaded.reload, onClose: () => setOpen(null) };
-  const maySet = may("update", "quotas", cluster);
   return (
-    <Section
+    <ResourceList
+      resource={quotas}
+      scope={{ cluster }}
       title="Resource quotas"
       lead="A quota keeps the pods of one namespace from filling the cluster."
-      actions={maySet && <Button text="Add quota" icon="plus" onClick={() => setOpen({ kind: "set" })} />}
-    >
-      <LoadedTable
-        label="Resource quotas"
-        loaded={loaded}
-        keyOf={({ name, namespace }) => `${namespace}/${name}`}
-        empty={<p>No namespace has a quota for CPU, memory or pods.</p>}
-        columns={[
-          {
-            label: "Namespace",
-            cell: ({ isManaged, name, namespace }) => (isManaged ? namespace : `${namespace} (${name})`),
-          },
-          { label: "Usage", cell: (quota) => <Usage quota={quota} /> },
-          {
-            label: "Default per container",
-            cell: ({ defaults }) => (
-              <List
-                look="plain"
-                items={Object.entries(defaults).map(([name, amount]) => `${resourceLabel(name)}: ${amount}`)}
-              />
-            ),
-          },
-        ]}
-        actions={(quota) =>
-          quota.isManaged && (
-            <>
-              {maySet && (
-                <Button
-                  text="Edit"
-                  of={`quota of ${quota.namespace}`}
-                  onClick={() => setOpen({ kind: "set", quota })}
-                />
-              )}
-              {may("delete", "quotas", cluster) && (
-                <Button
-                  text="Remove"
-                  of={`quota of ${quota.namespace}`}
-                  onClick={() => setOpen({ kind: "remove", quota })}
-                />
-              )}
-            </>
-          )
-        }
-      />
-      {open?.kind === "set" && <QuotaDialog cluster={cluster} quota={open.quota} {...dialog} />}
-      {open?.kind === "remove" && (
-        <FormDialog
-          title={`Remove the quota of ${open.quota.namespace}?`}
-          action="Remove quota"
-          busyText="Removing…"
-          danger
-          onSubmit={() => client.call(deleteQuota, { cluster, namespace: open.quota.namespace })}
-          {...dialog}
-        >
-          <p>Its pods can then use all of the cluster.</p>
-        </FormDialog>
-      )}
-    </Section>
+      empty="No namespace has a quota for CPU, memory or pods."
+    />
   );
 }
 

@@ -1,10 +1,19 @@
-import { listRoles, listUsers, putRole, removeRole, removeUser } from "@pi-controller/access/contract";
+import {
+  getRole,
+  listRoles,
+  listUsers,
+  putRole,
+  removeRole,
+  removeUser,
+} from "@pi-controller/access/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";
 import { Section } from "../../components/panel.tsx";
 import { useClient, useMayWithAuthority } from "../../context.ts";
-import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { CONFIRMED, type DialogCallbacks } from "../../forms/form.tsx";
+import { EditDialog } from "../../resources/dialogs.tsx";
+import { resourceOf } from "../../resources/resource.ts";
 import { RemovalDialog, type Theft } from "../../security/signatures/theft-choice.tsx";
 import { ReinviteDialog, UserState } from "../../security/users/invitation.tsx";
 import { useChanges, useLoaded } from "../../session/session-context.ts";
@@ -101,23 +110,30 @@ interface DialogProperties extends DialogCallbacks {
   readonly member: FamilyMember;
 }
 
+/** A member's devices are the rules of their own role. */
 function ChangeDialog({ member, ...dialog }: DialogProperties) {
-  const client = useClient();
-  const [rights, setRights] = useState<MemberRights>(member);
-  const { name, description } = member.role;
-  const rules = memberRules(rights);
-  return (
-    <PasswordDialog
-      title={`Change the devices of ${nameOf(member.user)}`}
-      action="Save"
-      busyText="Saving…"
-      disabled={isIncomplete(rights.access)}
-      onSubmit={(password) => client.call(putRole, { name, description, rules, password }, CONFIRMED)}
-      {...dialog}
-    >
-      <MemberFields value={rights} onChange={setRights} />
-    </PasswordDialog>
-  );
+  const resource = resourceOf({
+    noun: "role",
+    get: getRole,
+    save: putRole,
+    draftOf(role: FamilyMember["role"] = member.role): MemberRights {
+      const [{ access, mayStop, others } = member] = familyMembers(
+        [{ ...member.user, roles: [role.name] }],
+        [role],
+      );
+      return { access, mayStop, others };
+    },
+    useForm({ change, draft, row: { description } = member.role }) {
+      const rules = memberRules(draft);
+      return {
+        title: `Change the devices of ${nameOf(member.user)}`,
+        disabled: isIncomplete(draft.access),
+        input: { description, rules },
+        fields: <MemberFields value={draft} onChange={change} />,
+      };
+    },
+  });
+  return <EditDialog resource={resource} row={member.role} {...dialog} />;
 }
 
 function RemoveDialog({ member: { role, user }, ...dialog }: DialogProperties) {

@@ -1,29 +1,20 @@
-import { listUsers, removeUser } from "@pi-controller/access/contract";
+import * as contract from "@pi-controller/access/contract";
 import type { UserView } from "@pi-controller/schema";
+import type { ComponentChildren, ComponentType } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
-import { type Column, LoadedTable } from "../../components/list-table.tsx";
-import { Section } from "../../components/panel.tsx";
+import type { Column } from "../../components/list-table.tsx";
 import { Ago } from "../../components/time.tsx";
 import { forgetUserNames } from "../../components/user-name.tsx";
-import { useClient, useIdentity, useMayWithAuthority } from "../../context.ts";
+import { useIdentity, useMayWithAuthority } from "../../context.ts";
 import { AddFamilyMemberButton } from "../../devices/access/add-family-member-button.tsx";
-import { CONFIRMED } from "../../forms/form.tsx";
-import { useLoaded } from "../../session/session-context.ts";
+import type { DialogCallbacks } from "../../forms/form.tsx";
+import { resourceOf } from "../../resources/resource.ts";
+import { ResourceList } from "../../resources/sections.tsx";
 import { LogoutDialog } from "../logins/logout-dialog.tsx";
 import { RequirementSection, ResetSecondFactorDialog } from "../second-factor/admin.tsx";
-import { RemovalDialog, type Theft } from "../signatures/theft-choice.tsx";
 import { ReinviteDialog, UserState } from "./invitation.tsx";
-import { ChangeUserDialog, CreateUserDialog } from "./user-dialogs.tsx";
-
-export function UsersSection() {
-  return (
-    <>
-      <UserList />
-      <RequirementSection />
-    </>
-  );
-}
+import { userDraft, useUserForm } from "./user-form.tsx";
 
 const columns: readonly Column<UserView>[] = [
   {
@@ -46,94 +37,68 @@ const columns: readonly Column<UserView>[] = [
   { label: "Changed", cell: ({ updatedAt }) => <Ago timestamp={updatedAt} /> },
 ];
 
-function UserList() {
-  const client = useClient();
+const users = resourceOf({
+  noun: "user",
+  contract,
+  list: contract.listUsers,
+  get: contract.getUser,
+  create: contract.createUser,
+  save: contract.updateUser,
+  remove: contract.removeUser,
+  words: { add: "New user", edit: "Change", remove: "Remove" },
+  draftOf: userDraft,
+  titleOf: ({ name }) => name,
+  mayRemove: ({ self }) => !self,
+  columns,
+  useForm: useUserForm,
+  useRemoval: (user) => ({ fields: <RemovalEffects user={user} /> }),
+});
+
+type UserDialog = ComponentType<DialogCallbacks & { readonly user: UserView }>;
+
+export function UsersSection() {
   const identity = useIdentity();
-  const loaded = useLoaded(async (peer, call) => (await peer.call(listUsers, {}, call)).items);
-  const [creating, setCreating] = useState(false);
-  const [changing, setChanging] = useState<UserView | null>(null);
-  const [removing, setRemoving] = useState<UserView | null>(null);
-  const [resetting, setResetting] = useState<UserView | null>(null);
-  const [loggingOut, setLoggingOut] = useState<UserView | null>(null);
-  const [inviting, setInviting] = useState<UserView | null>(null);
   const may = useMayWithAuthority();
-  const saved = () => {
+  const [dialog, setDialog] = useState<ComponentChildren>(null);
+  const onChange = () => {
     forgetUserNames();
-    loaded.reload();
     // The user may have changed their own roles.
     void identity.refresh();
   };
-  const remove = (id: string, request: Theft & { readonly password: string }) =>
-    client.call(removeUser, { ...request, id }, CONFIRMED).catch((error: unknown) => {
-      // An admin may have been demoted despite the error.
-      loaded.reload();
-      throw error;
-    });
-  return (
-    <Section
-      title="Users"
-      lead="Every user can log in on every node of the mesh."
-      actions={
-        may("create", "users") && (
-          <div class="title-actions">
-            <AddFamilyMemberButton />
-            <Button text="New user" icon="plus" look="primary" onClick={() => setCreating(true)} />
-          </div>
-        )
-      }
-    >
-      <LoadedTable
-        label="Users"
-        loaded={loaded}
-        keyOf={({ id }) => id}
-        empty={<p>No users yet.</p>}
-        columns={columns}
-        actions={(user) => (
-          <>
-            {may("update", "users", user.id) && (
-              <Button text="Change" of={user.name} onClick={() => setChanging(user)} />
-            )}
-            {may("update", "users", user.id) && user.secondFactor !== undefined && !user.self && (
-              <Button text="Reset second factor" of={user.name} onClick={() => setResetting(user)} />
-            )}
-            {may("update", "users", user.id) && !user.self && (
-              <Button text="Log out" of={`${user.name} everywhere`} onClick={() => setLoggingOut(user)} />
-            )}
-            {may("update", "users", user.id) && !user.roles.includes("admin") && (
-              <Button text="New link" of={`for ${user.name}`} onClick={() => setInviting(user)} />
-            )}
-            {may("delete", "users", user.id) && !user.self && (
-              <Button text="Remove" of={user.name} look="danger" onClick={() => setRemoving(user)} />
-            )}
-          </>
-        )}
+  const buttons = (user: UserView, onDone: () => void) => {
+    const button = (text: string, of: string, Opened: UserDialog) => (
+      <Button
+        text={text}
+        of={of}
+        onClick={() => setDialog(<Opened user={user} onDone={onDone} onClose={() => setDialog(null)} />)}
       />
-      {creating && <CreateUserDialog onDone={saved} onClose={() => setCreating(false)} />}
-      {changing !== null && (
-        <ChangeUserDialog user={changing} onDone={saved} onClose={() => setChanging(null)} />
-      )}
-      {inviting !== null && (
-        <ReinviteDialog user={inviting} onDone={loaded.reload} onClose={() => setInviting(null)} />
-      )}
-      {resetting !== null && (
-        <ResetSecondFactorDialog user={resetting} onDone={loaded.reload} onClose={() => setResetting(null)} />
-      )}
-      {loggingOut !== null && (
-        <LogoutDialog user={loggingOut} onDone={loaded.reload} onClose={() => setLoggingOut(null)} />
-      )}
-      {removing !== null && (
-        <RemovalDialog
-          title={`Remove ${removing.name}?`}
-          action="Remove user"
-          busyText="Removing…"
-          onClose={() => setRemoving(null)}
-          onSubmit={(request) => remove(removing.id, request)}
-          onDone={loaded.reload}
-        >
-          <RemovalEffects user={removing} />
-        </RemovalDialog>
-      )}
-    </Section>
+    );
+    return (
+      may("update", "users", user.id) && (
+        <>
+          {user.secondFactor !== undefined &&
+            !user.self &&
+            button("Reset second factor", user.name, ResetSecondFactorDialog)}
+          {!user.self && button("Log out", `${user.name} everywhere`, LogoutDialog)}
+          {!user.roles.includes("admin") && button("New link", `for ${user.name}`, ReinviteDialog)}
+        </>
+      )
+    );
+  };
+  return (
+    <>
+      <ResourceList
+        resource={users}
+        title="Users"
+        lead="Every user can log in on every node of the mesh."
+        actions={may("create", "users") && <AddFamilyMemberButton />}
+        rowActions={buttons}
+        onChange={onChange}
+      >
+        {dialog}
+      </ResourceList>
+      <RequirementSection />
+    </>
   );
 }
 

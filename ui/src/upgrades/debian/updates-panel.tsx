@@ -83,7 +83,7 @@ function Updates({ list: { items, window }, isRunning, onChange, onStarted }: Up
           />
         </div>
       )}
-      <UpdateWindowSection window={window} mayChange={mayUpdate} onChange={onChange} />
+      <UpdateWindowSection window={window} onChange={onChange} />
       {isInstalling && (
         <InstallDialog nodes={able} onStarted={onStarted} onClose={() => setInstalling(false)} />
       )}

@@ -1,8 +1,6 @@
 import {
   CHECK_TIMEOUT_MS,
   checkUpdates,
-  disableUpdates,
-  getUpdates,
   planUpdate,
   type ReleaseView,
   startUpdate,
@@ -15,12 +13,12 @@ import { LoadedContent, Problem } from "../../components/loaded-content.tsx";
 import { Facts, Panel } from "../../components/panel.tsx";
 import { Ago } from "../../components/time.tsx";
 import { useClient, useMay } from "../../context.ts";
-import { WithLatest } from "../../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
+import { useControls } from "../../resources/use-controls.tsx";
 import { type Loaded, useSession } from "../../session/session-context.ts";
 import { useRollout } from "../rollout-fields.tsx";
 import { PlannedUpgradeDialog, type UpgradeCallbacks } from "../upgrade-dialog.tsx";
-import { EnableDialog } from "./enable-dialog.tsx";
+import { updateSource } from "./update-source.tsx";
 import "./updates.css";
 
 const PATIENTLY = { timeoutMs: CHECK_TIMEOUT_MS };
@@ -103,25 +101,20 @@ interface ActionsProperties extends Pick<Properties, "onStarted"> {
   readonly onChange: () => void;
 }
 
-function Actions({ status: { enabled, release }, isRunning, onChange, onStarted }: ActionsProperties) {
+function Actions({ status, isRunning, onChange, onStarted }: ActionsProperties) {
+  const { enabled, release } = status;
   const client = useClient();
   const { lost } = useSession();
   const mayUpgrade = useMay()("create", "upgrades");
   const checking = useSubmission(onChange);
-  const disabling = useSubmission(onChange);
-  const [isEnabling, setEnabling] = useState(false);
   // The dialog keeps the version that the user has read about, even if a newer one is found meanwhile.
   const [chosen, setChosen] = useState<string | null>(null);
-  if (!mayUpgrade) return null;
   const check = () => void checking.run(() => client.call(checkUpdates, {}, PATIENTLY));
-  const onEnabled = () => {
-    onChange();
-    check();
-  };
+  const controls = useControls(updateSource(check), { onChange });
+  if (!mayUpgrade) return null;
   return (
     <>
       <SubmissionError of={checking} />
-      <SubmissionError of={disabling} />
       <div class="toolbar">
         {release !== null && release.outdatedNodes.length > 0 && (
           <Button
@@ -138,33 +131,13 @@ function Actions({ status: { enabled, release }, isRunning, onChange, onStarted 
               disabled={checking.busy || lost.value}
               onClick={check}
             />
-            <Button text="Change the source…" disabled={lost.value} onClick={() => setEnabling(true)} />
-            <Button
-              text="Turn off"
-              disabled={disabling.busy || lost.value}
-              onClick={() => void disabling.run(() => client.call(disableUpdates, {}))}
-            />
+            {controls.of(status)}
           </>
         ) : (
-          <Button text="Turn on…" disabled={lost.value} onClick={() => setEnabling(true)} />
+          controls.general
         )}
       </div>
-      {isEnabling && (
-        <WithLatest
-          load={(peer, call) => peer.callWithRevision(getUpdates, {}, call)}
-          onClose={() => setEnabling(false)}
-        >
-          {(latest, revision) => (
-            <EnableDialog
-              address={latest.address}
-              isEnabled={latest.enabled}
-              revision={revision}
-              onDone={onEnabled}
-              onClose={() => setEnabling(false)}
-            />
-          )}
-        </WithLatest>
-      )}
+      {controls.rest}
       {chosen !== null && (
         <UpdateDialog version={chosen} onStarted={onStarted} onClose={() => setChosen(null)} />
       )}

@@ -1,5 +1,8 @@
 // The view editor is part of a page, so one tap on a link or on Back closes it. Its changes wait here until it is opened again.
+
+import type { View } from "@pi-controller/views/contract";
 import { useState } from "preact/hooks";
+import type { Version } from "../../resources/resource.ts";
 import type { Row } from "./draft.ts";
 
 interface Draft {
@@ -7,7 +10,7 @@ interface Draft {
   readonly users: readonly string[];
   readonly rows: readonly Row[];
   /** The version of the view that the changes started from. */
-  readonly revision: string | null;
+  readonly version: Version<View>;
 }
 
 interface DraftControl {

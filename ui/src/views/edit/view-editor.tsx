@@ -1,16 +1,18 @@
 import "./edit.css";
 import { fieldError } from "@pi-controller/schema";
-import { getView, setView, type View } from "@pi-controller/views/contract";
+import { setView, type View } from "@pi-controller/views/contract";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
-import { useClient, useMay, usePrincipal } from "../../context.ts";
+import { useMay, usePrincipal } from "../../context.ts";
 import type { ListedDevice } from "../../devices/live/device-store.ts";
 import { WithDevices } from "../../devices/live/with-devices.tsx";
 import { useFavourites } from "../../devices/tiles/favourites.ts";
 import { derivedName } from "../../forms/derived-name.ts";
 import { Field } from "../../forms/fields.tsx";
 import { Form } from "../../forms/form.tsx";
-import { useRevisedSave, WithLatest } from "../../forms/revision.tsx";
+import { WithVersion } from "../../resources/dialogs.tsx";
+import { MISSING, type Version } from "../../resources/resource.ts";
+import { useRevision } from "../../resources/use-revision.tsx";
 import { redirect } from "../../route/location.ts";
 import { HOME_PATH, titleOf, viewPath } from "../layout.ts";
 import { useViews } from "../use-views.ts";
@@ -18,6 +20,7 @@ import { AddTilesDialog } from "./add-tiles-dialog.tsx";
 import { itemOf, type Row, rowOf } from "./draft.ts";
 import { ItemDialog } from "./item-dialog.tsx";
 import { ItemGrid } from "./item-grid.tsx";
+import { viewResource } from "./resources.tsx";
 import { useDraft } from "./use-draft.ts";
 import { HiddenDevices, UserChoice } from "./view-users.tsx";
 
@@ -29,31 +32,27 @@ export function ViewEditor({ name }: { readonly name: string | null }) {
     await reload();
     redirect(shown === null ? HOME_PATH : viewPath(shown));
   };
-  const editor = (view: View | undefined, revision: string | null) => (
-    <WithDevices withNodes>{(devices) => <Editor {...{ devices, leave, revision, view }} />}</WithDevices>
+  const editor = (opened: Version<View>) => (
+    <WithDevices withNodes>{(devices) => <Editor {...{ devices, leave, opened }} />}</WithDevices>
   );
-  if (name === null) return editor(undefined, "none");
+  if (name === null) return editor(MISSING);
   return (
-    <WithLatest
-      load={(client, call) => client.callWithRevision(getView, { name }, call)}
-      onClose={() => void leave()}
-    >
+    <WithVersion resource={viewResource} scope={{ name }} onClose={() => void leave()}>
       {editor}
-    </WithLatest>
+    </WithVersion>
   );
 }
 
 interface Properties {
-  /** Undefined for a new view, which starts with the user's favourites. */
-  readonly view: View | undefined;
-  readonly revision: string | null;
+  /** It has no row for a new view, which starts with the user's favourites. */
+  readonly opened: Version<View>;
   readonly devices: readonly ListedDevice[];
   /** Ends editing, and shows the view of that name. */
   readonly leave: (name?: string) => Promise<void>;
 }
 
-function Editor({ devices, leave, revision, view }: Properties) {
-  const client = useClient();
+function Editor({ devices, leave, opened: version }: Properties) {
+  const view = version.row;
   const may = useMay();
   const { userName } = usePrincipal();
   const taken = (useViews().views ?? []).map(({ name }) => name);
@@ -65,11 +64,14 @@ function Editor({ devices, leave, revision, view }: Properties) {
     displayName: view === undefined ? "" : titleOf(view),
     users: view === undefined ? [userName] : (view.users ?? []),
     rows: view?.items.map(rowOf) ?? favourites.filter((name) => byName.has(name)).map(tileOf),
-    revision,
+    version,
   }));
   const { displayName, rows, users } = draft;
   const setRows = (next: readonly Row[]) => change({ rows: next });
-  const revised = useRevisedSave(draft.revision);
+  const { notice, send } = useRevision(viewResource, {
+    opened: draft.version,
+    advice: "Cancel to keep their version, or save again to replace it with yours.",
+  });
   const finish = (name?: string): Promise<void> => {
     forget();
     return leave(name);
@@ -88,7 +90,7 @@ function Editor({ devices, leave, revision, view }: Properties) {
       ...(users.length > 0 && { users: [...users] }),
       items: rows.map(itemOf),
     };
-    await revised((options) => client.call(setView, spec, options));
+    await send(setView, spec);
     await finish(name);
   };
   return (
@@ -103,6 +105,7 @@ function Editor({ devices, leave, revision, view }: Properties) {
         secondary={<Button text="Cancel" onClick={() => void finish()} />}
         onSubmit={save}
       >
+        {notice}
         {isResumed && <p class="notice">These changes are not saved yet. Cancel discards them.</p>}
         <div class="view-settings">
           <Field

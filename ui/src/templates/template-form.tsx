@@ -1,81 +1,77 @@
 import { type Device, listDevices } from "@pi-controller/devices/contract";
 import { listRules, type Rule, specOf } from "@pi-controller/rules/contract";
-import { fieldError, type Labels, parseInput, toLabelValue } from "@pi-controller/schema";
-import { droppedEntries, type Entry, setTemplate, type Template } from "@pi-controller/templates/contract";
+import { type Labels, toLabelValue } from "@pi-controller/schema";
+import * as contract from "@pi-controller/templates/contract";
+import { droppedEntries, type Entry, type Template } from "@pi-controller/templates/contract";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
-import { useClient, useMay } from "../context.ts";
+import { useMay } from "../context.ts";
 import { Checkbox, Field, SelectField, toggledIn } from "../forms/fields.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { addRow, LabelEditor, labelsOf, repeatedKeys, rowsOf } from "../forms/label-editor.tsx";
-import { useCreatingSave, useRevisedSave } from "../forms/revision.tsx";
+import { resourceOf } from "../resources/resource.ts";
 import { useLoaded, useNodes, useSession } from "../session/session-context.ts";
 import { type Copies, copiesOf, withCopies } from "./copy.ts";
 
-interface Properties extends DialogCallbacks {
-  /** Undefined for a new one. */
-  readonly template: Template | undefined;
-  readonly revision: string | null;
-}
-
-export function TemplateDialog({ revision, template, ...callbacks }: Properties) {
-  const client = useClient();
-  const revised = useRevisedSave(revision);
-  const creating = useCreatingSave("This template");
-  const [name, setName] = useState(template?.name ?? "");
-  const [rows, setRows] = useState(() => (template === undefined ? addRow([]) : rowsOf(template.labels)));
-  const [entries, setEntries] = useState<Copies>({
+export const templateResource = resourceOf({
+  noun: "template",
+  contract,
+  get: contract.getTemplate,
+  save: contract.setTemplate,
+  remove: contract.deleteTemplate,
+  draftOf: (template?: Template) => ({
+    name: template?.name ?? "",
+    rows: template === undefined ? addRow([]) : rowsOf(template.labels),
     devices: template?.devices ?? [],
     rules: template?.rules ?? [],
-  });
-  const removed = droppedEntries(template, entries);
-  const prune = removed.length > 0;
-  const save = async (): Promise<Template> => {
-    if (repeatedKeys(rows).length > 0) throw fieldError("Invalid template", "labels", "use each key once");
-    const spec = parseInput(
-      setTemplate.input,
-      { name: name.trim(), labels: labelsOf(rows), ...entries, prune },
-      "template",
-    );
-    const send = (options: { readonly ifMatch?: string }) => client.call(setTemplate, spec, options);
-    return template === undefined ? creating(spec.name, send) : revised(send);
-  };
-  const add = ({ devices, rules }: Copies) =>
-    setEntries({ devices: withCopies(entries.devices, devices), rules: withCopies(entries.rules, rules) });
-  return (
-    <FormDialog
-      {...callbacks}
-      title={template === undefined ? "Add a template" : `Edit ${template.name}`}
-      manual="guides/templates"
-      action={prune ? "Save and delete" : "Save template"}
-      danger={prune}
-      busyText="Saving…"
-      onSubmit={save}
-    >
-      {template === undefined && (
-        <Field label="Name" name="name" value={name} onInput={setName} placeholder="bench" autoFocus />
-      )}
-      <LabelEditor legend="For nodes with all these labels" rows={rows} onChange={setRows} />
-      <Targets labels={labelsOf(rows)} template={template} />
-      <EntryList
-        legend="Devices"
-        entries={entries.devices}
-        onChange={(devices) => setEntries({ ...entries, devices })}
-      />
-      <EntryList
-        legend="Rules"
-        entries={entries.rules}
-        onChange={(rules) => setEntries({ ...entries, rules })}
-      />
-      {prune && <p class="notice">Saving deletes {removed.join(", ")} on every node of this template.</p>}
-      <CopyFromNode template={template} onCopy={add} />
-    </FormDialog>
-  );
-}
+  }),
+  mayEdit: ({ isDeleted }) => isDeleted !== true,
+  useForm({ change, draft, field, row: template }) {
+    const copying = useCopying(template, () => change(entries));
+    // What is ticked is saved too, without a press on the button that copies it.
+    const entries: Copies = {
+      devices: withCopies(draft.devices, copying.ticked.devices),
+      rules: withCopies(draft.rules, copying.ticked.rules),
+    };
+    const removed = droppedEntries(template, entries);
+    const prune = removed.length > 0;
+    const labels = labelsOf(draft.rows);
+    return {
+      manual: "guides/templates",
+      action: prune ? "Save and delete" : "Save template",
+      danger: prune,
+      disabled: repeatedKeys(draft.rows).length > 0,
+      input: { name: draft.name.trim(), labels, ...entries, prune },
+      fields: (
+        <>
+          {template === undefined && <Field label="Name" {...field("name")} placeholder="bench" autoFocus />}
+          <LabelEditor
+            legend="For nodes with all these labels"
+            rows={draft.rows}
+            onChange={(rows) => change({ rows })}
+          />
+          <Targets labels={labels} template={template} />
+          <EntryList legend="Devices" entries={draft.devices} onChange={(devices) => change({ devices })} />
+          <EntryList legend="Rules" entries={draft.rules} onChange={(rules) => change({ rules })} />
+          {prune && <p class="notice">Saving deletes {removed.join(", ")} on every node of this template.</p>}
+          {copying.fields}
+        </>
+      ),
+    };
+  },
+  useRemoval: () => ({
+    fields: (
+      <p>
+        Its nodes delete the devices and rules that it has made. To keep those, remove the nodes' labels
+        first.
+      </p>
+    ),
+  }),
+});
 
 /** Any member can write a node's labels, and saving signs those that nobody has signed. So the user has to see the nodes first. */
-function Targets({ labels, template }: Pick<Properties, "template"> & { readonly labels: Labels }) {
+function Targets({ labels, template }: { readonly labels: Labels; readonly template: Template | undefined }) {
   const all = useNodes();
   const wanted = Object.entries(labels);
   if (wanted.length === 0 || all.length === 0) return null;
@@ -124,12 +120,11 @@ function EntryList({ entries, legend, onChange }: EntryListProperties) {
   );
 }
 
-interface CopyProperties extends Pick<Properties, "template"> {
-  readonly onCopy: (copies: Copies) => void;
-}
-
 /** Users set up and try one Pi with the ordinary forms, and copy from there. */
-function CopyFromNode({ onCopy, template }: CopyProperties) {
+function useCopying(
+  template: Template | undefined,
+  onCopy: () => void,
+): { readonly ticked: Copies; readonly fields: ComponentChildren } {
   const may = useMay();
   const { value } = useLoaded(async (client, call) => ({
     devices: (await client.call(listDevices, {}, call)).items,
@@ -138,20 +133,24 @@ function CopyFromNode({ onCopy, template }: CopyProperties) {
   const displayNames = useSession().names.value;
   const [node, setNode] = useState("");
   const [skipped, setSkipped] = useState<readonly string[]>([]);
-  if (value === null) return null;
+  if (value === null) return { ticked: { devices: [], rules: [] }, fields: null };
   const nodes = new Map(value.devices.map((device) => [device.node, device.nodeName]));
   const devices = value.devices.filter((each) => each.node === node && each.definedByRule === undefined);
   const rules = value.rules.filter((each) => each.runsOn === node);
   const keyOf = (item: Device | Rule) => `${"settings" in item ? "Device" : "Rule"} ${item.name}`;
   const isChosen = (item: Device | Rule) => !skipped.includes(keyOf(item));
+  const prefix = prefixOn(template, node) ?? nodes.get(node) ?? "";
+  const ticked = copiesOf(prefix, devices.filter(isChosen), rules.filter(isChosen).map(specOf));
   const copy = () => {
-    const prefix = prefixOn(template, node) ?? nodes.get(node) ?? "";
-    onCopy(copiesOf(prefix, devices.filter(isChosen), rules.filter(isChosen).map(specOf)));
+    onCopy();
     setNode("");
   };
-  return (
+  const fields = (
     <fieldset class="stack">
       <legend>Copy from a node</legend>
+      {nodes.size === 0 && (
+        <p class="notice">No node has a device to copy yet. Add one on the Devices page first.</p>
+      )}
       <SelectField
         label="Node"
         hint="Set up and try one Pi first. If that Pi has the labels too, begin the names of its devices and rules with its own name, as in pi-1-led."
@@ -178,6 +177,7 @@ function CopyFromNode({ onCopy, template }: CopyProperties) {
       )}
     </fieldset>
   );
+  return { ticked, fields };
 }
 
 /** A node that was renamed keeps the prefix that it had first. */

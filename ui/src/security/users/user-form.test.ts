@@ -1,6 +1,6 @@
 import type { UserView } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { changesOf } from "./user-dialogs.tsx";
+import { changesOf } from "./user-form.tsx";
 
 const user: UserView = {
   id: "u1",

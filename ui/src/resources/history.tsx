@@ -1,0 +1,167 @@
+// A resource's revisions, and the ways back to an earlier one.
+import type { CoreClient } from "@pi-controller/client/core";
+import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
+import { MeshError } from "@pi-controller/schema";
+import { useState } from "preact/hooks";
+import { Button } from "../components/button.tsx";
+import { Dialog } from "../components/dialog.tsx";
+import { LoadedContent } from "../components/loaded-content.tsx";
+import { useClient } from "../context.ts";
+import { ConfirmPassword, Field, useDraft } from "../forms/fields.tsx";
+import { CONFIRMED, FormDialog } from "../forms/form.tsx";
+import { isStale } from "../forms/revision.tsx";
+import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { useLoaded } from "../session/session-context.ts";
+import type { DialogProperties } from "./dialogs.tsx";
+import { Author, Differences } from "./differences.tsx";
+import { labelOf } from "./labels.ts";
+import {
+  findVerb,
+  type Kind,
+  keyFields,
+  keyOf,
+  needsPassword,
+  pick,
+  readLatest,
+  specOf,
+} from "./resource.ts";
+import { useMayCall } from "./use-revision.tsx";
+import { isSame, type Revision, undoTarget } from "./versions.ts";
+
+/** The revisions that Undo has made in this tab, each with the one that it went back to. */
+const undone = new Map<string, string>();
+
+/** The revision is read first, so that an edit between the two requests makes it stale. */
+async function readHistory(client: CoreClient, resource: Kind, known: object) {
+  const history = findVerb(resource, "history") as ProcedureDefinition;
+  const latest = await readLatest(client, resource, known);
+  const { items } = (await client.call(history, keyOf(history, known))) as { items: Revision[] };
+  return { ...latest, items };
+}
+
+async function goBack(
+  client: CoreClient,
+  resource: Kind,
+  { ifMatch, input }: { readonly ifMatch: string | undefined; readonly input: object },
+): Promise<Revision> {
+  const undo = findVerb(resource, "undo") as ProcedureDefinition;
+  const fields = pick(input, Object.keys(undo.input.shape));
+  return (await client
+    .call(undo, fields, { ...CONFIRMED, ...(ifMatch && { ifMatch }) })
+    .catch((error: unknown) => {
+      throw isStale(error) ? changedMeanwhile(resource) : error;
+    })) as Revision;
+}
+
+function changedMeanwhile({ noun }: Kind): MeshError {
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `Somebody else has just changed this ${noun}. Check it, and try again`,
+  );
+}
+
+/** Goes one step further back each time. @param shown the row as the user sees it */
+export async function undoLast(client: CoreClient, resource: Kind, shown: object): Promise<Revision> {
+  const { items, revision: ifMatch, row } = await readHistory(client, resource, shown);
+  const seen = specOf(resource, shown);
+  // After an undo, the list may not have been read again yet.
+  const isSeen =
+    undone.has(items[0]?.revisionId ?? "") || isSame(seen, pick(row ?? shown, Object.keys(seen)));
+  if (!isSeen) throw changedMeanwhile(resource);
+  const target = undoTarget(items, undone);
+  if (target === undefined) throw new MeshError("NOT_FOUND", "There is no earlier version");
+  const key = keyOf(findVerb(resource, "undo"), shown);
+  const made = await goBack(client, resource, { ifMatch, input: { ...key, to: target.revisionId } });
+  undone.set(made.revisionId, target.revisionId);
+  return target;
+}
+
+type Properties = Omit<DialogProperties<object>, "row">;
+
+/** Shows what each revision has changed, and restores any of them. @param given.known has the fields of the key */
+export function HistoryDialog(given: Properties & { readonly known: object; readonly title: string }) {
+  const { known, onClose, onDone, resource, title } = given;
+  const client = useClient();
+  const undo = findVerb(resource, "undo");
+  const mayRestore = useMayCall()(undo, known);
+  const loaded = useLoaded((peer) => readHistory(peer, resource, known));
+  const restoring = useSubmission(onDone);
+  const [password, setPassword] = useState("");
+  const asksPassword = mayRestore && undo !== undefined && needsPassword(undo);
+  const restore = ({ revisionId: to }: Revision) => {
+    const input = { ...keyOf(undo, known), to, ...(asksPassword && { password }) };
+    return goBack(client, resource, { ifMatch: loaded.value?.revision, input }).finally(loaded.reload);
+  };
+  const entry = (revision: Revision, index: number, all: readonly Revision[]) => {
+    const { revisionId, spec, state } = revision;
+    const before = all.slice(index + 1).find((each) => each.state !== "overruled")?.spec ?? null;
+    const isFirstKnown = index === all.length - 1 && revision.revision > 1;
+    const what = spec === null ? "Deleted" : before === null && !isFirstKnown ? "Added" : "Changed";
+    return (
+      <li key={revisionId}>
+        <div class="panel-title">
+          <p>
+            <b>Revision {revision.revision}:</b> {what}
+            <Author {...revision} /> {state === "current" && <span class="tag">in effect</span>}
+            {state === "overruled" && <span class="tag">lost to a concurrent edit</span>}
+          </p>
+          {mayRestore && state !== "current" && spec !== null && (
+            <Button
+              text="Restore"
+              of={`revision ${revision.revision}`}
+              disabled={restoring.busy || (asksPassword && password === "")}
+              onClick={() => void restoring.run(() => restore(revision))}
+            />
+          )}
+        </div>
+        {spec !== null && (
+          <Differences noun={resource.noun} before={before} after={spec} empty="No setting differs." />
+        )}
+      </li>
+    );
+  };
+  return (
+    <Dialog title={`History of ${title}`} manual="guides/web-ui#history-and-undo" wide onClose={onClose}>
+      <div class="stack">
+        <SubmissionError of={restoring} what="Cannot restore" />
+        {asksPassword && <ConfirmPassword value={password} onInput={setPassword} />}
+        {loaded.error?.code === "NOT_FOUND" ? (
+          <p>It has no history.</p>
+        ) : (
+          <LoadedContent loaded={loaded}>
+            {({ items }) => <ol class="plain revisions">{items.map(entry)}</ol>}
+          </LoadedContent>
+        )}
+      </div>
+      <div class="actions">
+        <Button text="Close" onClick={onClose} />
+      </div>
+    </Dialog>
+  );
+}
+
+/** Asks for the name of a deleted resource, which no list has, and opens its history. */
+export function BringBackDialog(given: Properties) {
+  const { onClose, resource, scope = {} } = given;
+  const client = useClient();
+  const asked = keyFields(findVerb(resource, "history")).filter((name) => !(name in scope));
+  const [draft, field] = useDraft<Record<string, string>>(
+    Object.fromEntries(asked.map((name) => [name, ""])),
+  );
+  const [isFound, setFound] = useState(false);
+  const known = { ...scope, ...Object.fromEntries(asked.map((name) => [name, draft[name]?.trim()])) };
+  if (isFound) return <HistoryDialog {...given} known={known} title={Object.values(draft).join("/")} />;
+  return (
+    <FormDialog
+      title={`Bring back a deleted ${resource.noun}`}
+      action="Show history"
+      busyText="Looking…"
+      onSubmit={() => readHistory(client, resource, known).then(() => setFound(true))}
+      onClose={onClose}
+    >
+      {asked.map((name) => (
+        <Field key={name} {...field(name)} value={draft[name] ?? ""} label={labelOf(name, resource.noun)} />
+      ))}
+    </FormDialog>
+  );
+}

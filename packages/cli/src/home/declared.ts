@@ -54,7 +54,10 @@ function sectionOf(kind: ResourceKind): Section<DeclaredItem> {
     details: ({ fields }, before) => (before === undefined ? [] : changesBetween(before.fields, fields)),
     accessFor: (verb, { fields }) => accessOf(verb === "delete" ? rights.delete : rights.save, fields),
     ...(needsPassword && { needsPassword: ["saves"] }),
-    obstacle: (_item, before) => obstacleOf(kind, before === undefined),
+    obstacle(_item, before) {
+      if (save !== undefined && (before !== undefined || !needsSecret(kind))) return undefined;
+      return file?.madeBy === undefined ? "Use its own commands" : `Run: ${file.madeBy}`;
+    },
     async load(mesh) {
       // A login may be limited to the other sections.
       const { items = [] } = (await ifAllowed(mesh.call(list, {}))) ?? {};
@@ -77,8 +80,6 @@ function sectionOf(kind: ResourceKind): Section<DeclaredItem> {
   };
 }
 
-function obstacleOf({ file, secret, spec }: ResourceKind, isNew: boolean): string | undefined {
-  if (file?.madeBy !== undefined) return `Run: ${file.madeBy}`;
-  const needsSecret = secret !== undefined && !z.safeParse(spec.shape[secret] as z.ZodType, null).success;
-  return isNew && needsSecret ? "It has a secret, so add it with its own command first" : undefined;
+function needsSecret({ secret, spec }: ResourceKind): boolean {
+  return secret !== undefined && !z.safeParse(spec.shape[secret] as z.ZodType, null).success;
 }

@@ -1,11 +1,20 @@
+import { isDeepStrictEqual } from "node:util";
 import { allPages, type Caller } from "@pi-controller/cli-kit";
 import { listNodes, updateNode } from "@pi-controller/nodes/contract";
-import { MeshError, type NodeView, nodeNameSchema, typedLabelsSchema } from "@pi-controller/schema";
+import {
+  displayNameSchema,
+  MeshError,
+  type NodeView,
+  nodeNameSchema,
+  typedLabelsSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
+import { changesBetween } from "../output/changes.ts";
 import type { Section } from "./section.ts";
 
 const homeNodeSchema = z.strictObject({
   name: nodeNameSchema.describe("A node of the mesh"),
+  displayName: displayNameSchema.optional().describe("The name that people see. If it is left out, it stays"),
   labels: typedLabelsSchema.describe("All its labels"),
 });
 export type HomeNode = z.infer<typeof homeNodeSchema>;
@@ -16,15 +25,20 @@ export const nodes: Section<HomeNode> = {
   noun: "node",
   schema: homeNodeSchema,
   load: async (mesh) =>
-    (await nodesOf(mesh)).map(({ labels, labelTexts, name }) => ({
+    (await nodesOf(mesh)).map(({ displayName, labels, labelTexts, name }) => ({
       name,
+      ...(displayName !== undefined && displayName !== name && { displayName }),
       labels: { ...labels, ...labelTexts },
     })),
-  isExported: ({ labels }) => Object.keys(labels).length > 0,
-  async save(mesh, { labels, name }) {
+  isExported: ({ displayName, labels }) => displayName !== undefined || Object.keys(labels).length > 0,
+  satisfies: (stored, { displayName, labels }) =>
+    isDeepStrictEqual(stored.labels, labels) &&
+    [undefined, stored.displayName ?? stored.name].includes(displayName),
+  details: (node, before) => changesBetween(before, { ...before, ...node }),
+  async save(mesh, { name, ...change }) {
     const node = (await mesh.call(listNodes, { name })).items.find((each) => each.name === name);
     if (node === undefined) throw new MeshError("NOT_FOUND", `${name} is not a node of this mesh`);
-    return mesh.call(updateNode, { id: node.id, labels });
+    return mesh.call(updateNode, { id: node.id, ...change });
   },
 };
 

@@ -51,5 +51,6 @@ async function trySave({ mesh, saved }: Components, section: Section, save: Save
 }
 
 function mentions(message: string, name: string): boolean {
-  return name !== "" && new RegExp(`(?<![\\w-])${RegExp.escape(name)}(?![\\w-])`).test(message);
+  const inWords = (text: string): string => ` ${text.split(/[^\w-]+/).join(" ")} `;
+  return name !== "" && inWords(message).includes(inWords(name));
 }

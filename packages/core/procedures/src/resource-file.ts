@@ -17,16 +17,23 @@ const listedSchema = z.object({ items: z.array(z.object({ item: itemSchema, revi
 /** `item` is what is stored, or in a dry run what would be. */
 const savedSchema = z.object({ item: itemSchema, warnings: z.array(z.string()) });
 
+function isWritable({ file, procedures }: ResourceKind): boolean {
+  return file?.isWritable ?? procedures.set !== undefined;
+}
+
 /** What a home file has of one resource. It never has the secret, which a save then keeps. */
-export function itemSchemaOf({ file, secret, spec }: ResourceKind): z.ZodObject {
-  if (file?.schema !== undefined || secret === undefined) return file?.schema ?? spec;
-  const { [secret]: _secret, ...shape } = spec.shape;
-  return z.strictObject(shape).check(...((spec.def.checks ?? []) as z.core.$ZodCheck<object>[]));
+export function itemSchemaOf(kind: ResourceKind): z.ZodObject {
+  const { file, key, secret, spec } = kind;
+  if (file?.schema !== undefined) return file.schema;
+  if (!isWritable(kind) && key.length > 0) return z.strictObject(keyShapeOf(kind));
+  const omitted = [secret, ...(file?.omits ?? [])];
+  const fields = Object.entries(spec.shape).filter(([field]) => !omitted.includes(field));
+  return z.strictObject({ ...Object.fromEntries(fields), ...keyShapeOf(kind) });
 }
 
 /** They have the kind's own rights and kind of change, so the gateway checks and audits them like its other procedures. */
 export function fileProcedures(kind: ResourceKind) {
-  const { changes = "configuration", file, key, noun, rights } = kind;
+  const { changes = "configuration", key, noun, rights } = kind;
   const isSingle = key.length === 0;
   const path = `/api/v2/file-items/${kind.kind}`;
   const own = [path, ...key.map((field) => `{${field}}`)].join("/");
@@ -39,7 +46,7 @@ export function fileProcedures(kind: ResourceKind) {
     effect: "read",
     http: { method: "GET", path, isInternal: true },
   });
-  if (file?.madeBy !== undefined) return { list };
+  if (!isWritable(kind)) return { list };
   const keyShape = keyShapeOf(kind);
   const save = procedure({
     name: `${kind.kind}.apply-item`,

@@ -61,12 +61,19 @@ type Details = Partial<Omit<ProcedureDefinition, "http" | "input" | "name" | "ou
 export interface FileForm<Spec> {
   /** The section's key. By default the kind, in camel case. */
   readonly section?: string;
-  /** The fields of an item, which must include the key. A spec's other fields are left out. */
+  /**
+   * Whether a file may save it, with no other check than the store's. By default, only a kind with the verb `set` allows that.
+   * Of the others, a file only lists the keys.
+   */
+  readonly isWritable?: boolean;
+  /** Fields with a default that a file leaves out, because they follow from others. */
+  readonly omits?: readonly string[];
+  /** The fields of an item, if they are not those of the spec. They must include the key. */
   readonly schema?: z.ZodObject;
   /** Makes a spec of what `schema` has parsed. */
   toSpec?(this: void, item: never): Spec;
   fromSpec?(this: void, spec: Spec): object;
-  /** The command that makes one, if it takes something that no file has. A file then only lists them. */
+  /** The command that makes one if a file cannot, as when it needs a secret or an upload. */
   readonly madeBy?: string;
 }
 
@@ -105,7 +112,6 @@ export interface ResourceDeclaration<
   readonly verbs?: readonly Verb[];
   /** Changes to the definitions of the standard procedures. */
   readonly details?: Partial<Record<ResourceVerb, Details>>;
-  /** `pictl apply` saves a spec with the store's `check` alone. Set `madeBy` if a procedure of the kind demands more. */
   readonly file?: FileForm<z.output<Spec>>;
   /** Replaces each id of a node in a spec. Backups find a node's successor with it, and home files use names. */
   mapNodes?(this: void, spec: z.output<Spec>, replace: (node: NodeId) => NodeId): z.output<Spec>;

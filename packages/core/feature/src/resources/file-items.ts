@@ -45,7 +45,9 @@ export function fileImplementations(store: Store): Implementation[] {
 
 /** The right to list is not enough, since a list may show less than the spec has. */
 async function maySee(store: Store, resource: Stored<object>, requester: Requester): Promise<boolean> {
-  const access = accessOf(store.kind.rights.get, { ...resource.spec });
+  const { get } = store.kind.rights;
+  const inNamespace = get.namespace && { namespace: { field: "namespace", ...get.namespace } };
+  const access = accessOf({ ...get, ...inNamespace }, { ...resource.spec });
   return requester.refusal(access) === undefined && (await store.show(resource, requester)) !== undefined;
 }
 
@@ -58,7 +60,7 @@ function itemOf({ kind }: Store, spec: object): Item {
 /** @throws MeshError INVALID_ARGUMENT */
 function specOf({ kind }: Store, name: string, given: Item): object {
   const item = parseInput(itemSchemaOf(kind), given, kind.noun);
-  const spec = kind.file?.toSpec?.(item as never) ?? item;
+  const spec = parseInput(kind.spec, kind.file?.toSpec?.(item as never) ?? item, kind.noun);
   // The gateway has checked and audited the name in the path.
   if (kind.nameOf(spec) === name) return spec;
   throw new MeshError("INVALID_ARGUMENT", `The item is not the ${kind.noun} that the path names`);

@@ -167,6 +167,7 @@ export const alertChannels = defineResource({
     destination: destinationSchema.optional(),
   }),
   secret: "destination",
+  file: { isWritable: true, omits: ["to"], madeBy: "pictl alerts channels create" },
   shown: channelViewSchema,
   page: "alerts",
   rights: {

@@ -102,6 +102,7 @@ export const releaseFiles = defineResource({
     delete: { verb: "delete", resource: "k3s-releases", name: "version" },
   },
   verbs: ["history", "undo"],
+  file: { madeBy: "pictl updates k3s download" },
 });
 
 export const listReleases = procedure({

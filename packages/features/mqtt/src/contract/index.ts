@@ -102,6 +102,7 @@ export const mqttConnection = defineResource({
   limit: 1,
   spec: z.strictObject({ ...mqttSettingsSchema.shape, brokerPassword: credentialSchema.nullish() }),
   secret: "brokerPassword",
+  file: { isWritable: true },
   page: "home-assistant",
   verbs: ["delete", "history", "undo"],
   details: {

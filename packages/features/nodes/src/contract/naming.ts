@@ -17,7 +17,11 @@ export const nodeNaming = defineResource({
   }),
   verbs: ["history", "undo"],
   details: {
-    history: { summary: "List the latest changes of a node's name and labels, newest first" },
+    history: {
+      summary: "List the latest changes of a node's name and labels, newest first",
+      // `history` has the node's measurements.
+      http: { path: "/api/v2/nodes/{id}/revisions" },
+    },
     undo: { summary: "Undo the last change of a node's name and labels, or go back to an earlier revision" },
   },
 });

@@ -99,6 +99,7 @@ export const peerPackages = defineResource({
     delete: { verb: "delete", resource: "upgrades", name: "version" },
   },
   verbs: ["history", "undo"],
+  file: { madeBy: "pictl updates offline upload" },
 });
 export type SignedPackage = z.infer<typeof peerPackages.spec>;
 

@@ -4,8 +4,6 @@ import {
   issueClientCertificate,
   listApiTokens,
   listClientCertificates,
-  type Removal,
-  removalSchema,
   revokeOidcProvider,
   tokenFields,
   userIdSchema,
@@ -17,6 +15,7 @@ import type { NamedFilter, NamedKind } from "@pi-controller/http";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import type { Roster } from "@pi-controller/roster";
 import { nodeIdSchema, sha256Schema, ulidSchema } from "@pi-controller/schema";
+import { type Removal, removalSchema } from "@pi-controller/signatures/contract";
 import type { EventLog } from "@pi-controller/telemetry";
 import type { Trust } from "@pi-controller/trust";
 import type { MemberPorts } from "./feature-ports.ts";

@@ -8,7 +8,6 @@ import { backgroundService, type Service, Subscriptions } from "@pi-controller/r
 import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
 import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
-import type { ClusterSearchComponents } from "./cluster/cluster-search.ts";
 import { withClusterJobs } from "./cluster/index.ts";
 import { clusterTheftWatch } from "./cluster/theft-watch.ts";
 import { directoriesFeature } from "./directories/feature.ts";

@@ -1,4 +1,3 @@
-import type { SignedRecord } from "@pi-controller/feature";
 import { NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";

@@ -37,7 +37,6 @@ import "../local/rename.ts";
 import "../local/sources/formula-source.ts";
 import "../local/thermostat/pid.ts";
 import "../local/thermostat/proportional-law.ts";
-import "../owned-formulas.ts";
 import "../problems/other-nodes.ts";
 import "../problems/unfinished.ts";
 import "../remote/remote-states.ts";

@@ -5,7 +5,7 @@ import * as z from "zod";
 /** Programs for 0.4.0 send these to narrow the plan. */
 const NO_EFFECT = "Has no effect";
 
-const removalSchema = z.strictObject({
+export const removalSchema = z.strictObject({
   kind: z
     .enum(["user", "user-change", "role", "api-token", "client-certificate", "oidc-provider", "node"])
     .describe("What you want to remove, revoke or change"),

@@ -139,6 +139,7 @@ export const slowTests: readonly string[] = [
   "test/integration/app-live-copy.test.ts",
   "test/integration/app-mounts.test.ts",
   "test/integration/app-snapshots.test.ts",
+  "test/integration/backdated-records.test.ts",
   "test/integration/backups.test.ts",
   "test/integration/promises/exit-codes-node-off.test.ts",
   "test/integration/recovery.test.ts",

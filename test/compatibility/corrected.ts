@@ -1,6 +1,5 @@
 import type { RecordedCommand } from "./pictl.ts";
 import type { RecordedCall } from "./sdk.ts";
-import type { SentRequest } from "./watched-peer.ts";
 
 /** Intentional differences from the latest release, each with what was wrong or why nobody notices. */
 const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
@@ -58,8 +57,6 @@ export function withoutRestoreToken(ask: string, body: unknown): unknown {
 /** The SDK answered a filter by an unknown device with an empty list. It now passes on the API's error, which the manual describes. */
 const UNKNOWN_FILTER = /^GET \/api\/v2\/rules\?device=/;
 
-const REVOCATION = /^POST \/api\/v2\/(api-token|client-certificate|oidc-provider)s\/([^/]+)\/revoke$/;
-
 export function correctedCall(call: RecordedCall): RecordedCall {
   return UNKNOWN_FILTER.test(call.sends?.ask ?? "") ? { ...call, outcome: "NOT_FOUND" } : call;
 }
@@ -79,15 +76,5 @@ export function correctedCommand(command: RecordedCommand): RecordedCommand {
     const yesterday = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
     return { ...command, sends: { ask: ask.replace(/\d{4}-\d\d-\d\d/, yesterday) } };
   }
-  // An unknown credential is now reported, with the same exit code, by the plan that precedes its revocation.
-  const [, kind, id] = REVOCATION.exec(ask) ?? [];
-  if (kind !== undefined && command.exitCode !== 0)
-    return { ...command, sends: { ask: `GET /api/v2/removal-plans/${kind}/${id}?stolen=false` } };
   return UNKNOWN_FILTER.test(ask) ? { ...command, exitCode: 5 } : command;
-}
-
-/** A withdrawal of access now names the plan that `pictl` has shown. */
-export function withoutPlanId(request: SentRequest): SentRequest {
-  const { planId, ...body } = (request.body ?? {}) as { readonly planId?: string };
-  return planId === undefined ? request : { ...request, body };
 }

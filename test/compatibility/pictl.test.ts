@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { run } from "../../packages/cli/src/run.ts";
 import { Cleanup } from "../support/peer-process.ts";
-import { correctedCommand, withoutPlanId } from "./corrected.ts";
+import { correctedCommand } from "./corrected.ts";
 import { loggedInPictl } from "./pictl.ts";
 import { recording } from "./releases.ts";
 import { startWatchedPeer } from "./watched-peer.ts";
@@ -22,7 +22,7 @@ describe("a command line written for the latest release", () => {
   )("pictl %s", async (_line, command) => {
     const { exitCode, requests, stdout, stderr } = await pictl(command);
     expect(exitCode, stderr).toBe(command.exitCode);
-    if (command.sends !== undefined) expect(requests.map(withoutPlanId)).toContainEqual(command.sends);
+    if (command.sends !== undefined) expect(requests).toContainEqual(command.sends);
     if (command.prints !== undefined) expect(stdout).toBe(command.prints);
   });
 });

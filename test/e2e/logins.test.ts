@@ -81,11 +81,9 @@ async function setUp(
   await waitFor("the records to arrive", async () => (await signersOf(name)).length === 2);
 }
 
-/** Ticks a box of the open dialog, and waits until the plan says that the records of this name become the admin's. */
-async function reviewTakeover(page: Page, name: string): Promise<void> {
-  await page.getByRole("list", { name: "These jobs become yours" }).getByText(`job ${name}`).waitFor();
+async function enterPassword(page: Page, name: string): Promise<void> {
   await page.locator("[type=password]").fill(first.access.password);
-  await expectFits(page, `takeover-${name}`);
+  await expectFits(page, `removal-${name}`);
 }
 
 describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
@@ -212,53 +210,44 @@ describe.skipIf(skipWithout(capabilities.browser))("logins", () => {
     expect(await statusWith(second, kept)).toBe(200);
   });
 
-  describe("leave their jobs and views to the admin who", () => {
-    const taken = () => [first.access.userName, first.access.userName];
-
-    it("removes their user", async () => {
+  describe("that have made a job and a view", () => {
+    it("leave them in force when an admin removes their user", async () => {
       await setUp(first, await logIn(first, await newUser("bruno", "admin")), "greenhouse");
       const { page } = await openAsAdmin(cleanup, browser, first, { path: "/security/users" });
       await button(page, "Remove bruno").click();
-      await page.getByLabel("This access was stolen").check();
-      await page.getByRole("list", { name: "These stay in effect" }).waitFor();
-      await expectFits(page, "removal-plan");
-      await page.getByLabel("This access was stolen").uncheck();
-      await reviewTakeover(page, "greenhouse");
-      await expectAccessible(page, "the takeover");
+      await enterPassword(page, "greenhouse");
+      await expectAccessible(page, "the removal of a user");
       await button(page, "Remove user").click();
       await button(page, "Remove bruno").waitFor({ state: "detached" });
-      expect(await signersOf("greenhouse")).toEqual(taken());
+      expect(await signersOf("greenhouse")).toEqual(["bruno", "bruno"]);
     });
 
-    it("revokes their token", async () => {
+    it("put them up for review when an admin revokes their token as stolen", async () => {
       const request = { name: "deploy", expiresInDays: 1, password: first.access.password };
       const { token } = (await first.send("POST", "/api/v2/api-tokens", request)).body as { token: string };
       await setUp(first, bearerOf(token), "cellar");
       const { page } = await openAsAdmin(cleanup, browser, first, { path: "/security/api-tokens" });
       await button(page, "Revoke deploy").click();
-      await reviewTakeover(page, "cellar");
+      await page.getByLabel("This access was stolen").check();
+      await enterPassword(page, "cellar");
       await button(page, "Revoke token").click();
       await waitFor("the token to end", async () => (await statusWith(first, bearerOf(token))) === 401);
-      expect(await signersOf("cellar")).toEqual(taken());
+      expect(await signersOf("cellar")).toEqual([]);
     });
 
-    it("retires their node, and signs only those that the admin has seen", async () => {
+    it("leave them in force when an admin retires their node", async () => {
       const login = await logIn(second, await newUser("nora", "admin"));
       await setUp(second, login, "shed");
       const { page } = await openAsAdmin(cleanup, browser, first, { path: "/nodes" });
       await page.getByRole("link", { name: "pi-b", exact: true }).click();
       await page.getByRole("button", { name: "Revoke" }).click();
-      await page.getByText("Scheduled job shed").waitFor();
-      await expectFits(page, "revocation-plan");
       await page.getByLabel("Type pi-b to confirm").fill("pi-b");
       await page.getByLabel("No, its card is dead").check();
-      await reviewTakeover(page, "shed");
-
-      await setUp(second, login, "unseen");
+      await enterPassword(page, "shed");
       await second.kill("SIGKILL");
       await button(page, "Revoke node").click();
       await page.getByRole("table", { name: "Nodes" }).waitFor();
-      expect([await signersOf("shed"), await signersOf("unseen")]).toEqual([taken(), ["nora", "nora"]]);
+      expect(await signersOf("shed")).toEqual(["nora", "nora"]);
     });
   });
 });

@@ -124,10 +124,12 @@ describe.each(Object.entries(stories))("when %s", (_what, story) => {
     const user = await newUser();
     await (await story(user))({});
     for (const peer of [home, shed])
-      await expect.poll(() => recordOf(user, peer)).toMatchObject({ problem: null, inEffect: true });
+      await expect
+        .poll(() => recordOf(user, peer))
+        .toMatchObject({ signedBy: user.userName, problem: null, inEffect: true });
   });
 
-  it("a job lapses after a theft", async () => {
+  it("a job is up for review after a theft", async () => {
     const user = await newUser();
     await (await story(user))({ stolen: true });
     expect(await recordOf(user)).toMatchObject({ signedBy: user.userName, problem: expect.any(Object) });
@@ -138,7 +140,9 @@ it("does not lend an admin's rights to a removed user's job", async () => {
   const user = await newUser([{ verbs: ["*"], resources: ["jobs", "job-execution"] }]);
   await sendWith(home, await logIn(home, user))("POST", "jobs", { ...jobOf(user), role: "admin" });
   await asAdmin("POST", `users/${user.id}/remove`, {});
-  expect(await recordOf(user)).toMatchObject({ signedBy: user.userName, inEffect: false });
+  const send = sendWith(home, bearerOf(home.access.apiToken));
+  await send("POST", `jobs/${user.userName}/pause`);
+  await expect(send("POST", `jobs/${user.userName}/resume`)).rejects.toThrow("--take-over");
 });
 
 it("resumes another user's job without a takeover only if they hold its role", async () => {
@@ -179,7 +183,7 @@ describe("a job that was submitted through a node", () => {
     expect(await recordOf(user)).toMatchObject({ problem: null, inEffect: true });
   });
 
-  it("lapses when the node turns out to be stolen", async () => {
+  it("is suspended when the node turns out to be stolen", async () => {
     await asAdmin("POST", `nodes/${shedId}/revoke`, { stolen: true });
     expect(await recordOf(user)).toMatchObject({ problem: { code: "node-removed" }, inEffect: false });
   });

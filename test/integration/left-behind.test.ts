@@ -2,7 +2,6 @@
 // What a user leaves behind without a signature: reserved pins, formulas and report URLs. The tests share one mesh.
 import { createClient } from "@pi-controller/client";
 import type { NewApiToken } from "@pi-controller/schema";
-import { planRemoval } from "@pi-controller/signatures/contract";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addUser, bearerOf, logIn, nodeOf } from "../support/acts.ts";
 import { logInWithCertificate } from "../support/logins.ts";
@@ -40,22 +39,15 @@ async function userWithPin(name: string, { ttlMs = null as number | null } = {})
     reserveOutput(client, shedId, resource, { ttlMs }).catch(() => undefined),
   );
   await drive(client, pin, "high");
-  const line = `Reservation of ${resource} on ${shed.name}`;
-  await waitFor("the plan lists the pin", () => isListed(user.id, line));
   const find = async () => (await clientOf(shed).gpio.list({ node: shedId, resource })).items[0];
   return { ...user, find, pin, send: sendWith(home, bearerOf(token.token)), token };
 }
 
-async function isListed(id: string, line: string): Promise<boolean> {
-  const { items } = await clientOf(home).call(planRemoval, { kind: "user", id });
-  return items.some(({ description }) => description === line);
-}
-
 describe("a reserved pin", () => {
-  it("passes to the admin who removes its user, and stays on", async () => {
+  it("stays on in the name of its removed user", async () => {
     const { find, id, pin } = await userWithPin("mona");
     await asAdmin("POST", `users/${id}/remove`, {});
-    expect(await find()).toMatchObject({ holder: { userName: home.access.userName } });
+    expect(await find()).toMatchObject({ holder: { userName: "mona" } });
     expect(await levelOf(clientOf(home), pin)).toBe("high");
   });
 
@@ -97,17 +89,6 @@ it("a thief's job stays suspended when its user is enabled again", async () => {
   expect(body).toMatchObject({ state: "waiting", reason: expect.stringContaining("was stolen") });
 });
 
-it("the plan of a user's removal says that their schedule stops only after a theft", async () => {
-  const { id, password, userName } = await addUser(home, "sven", ["admin"]);
-  const job = { name: "tick", command: ["true"], schedule: { cron: "@yearly" } };
-  await sendWith(home, await logIn(home, { password, userName }))("POST", "jobs", job);
-  const stops = async (stolen: boolean) => {
-    const { items } = await clientOf(home).call(planRemoval, { kind: "user", id, stolen });
-    return items.find(({ kind }) => kind === "job")?.stops;
-  };
-  expect([await stops(false), await stops(true)]).toEqual([false, true]);
-});
-
 it("a thief's client certificate stays invalid when its user is enabled again", async () => {
   const { id } = await addUser(home, "vera", ["monitor"]);
   const { ask } = await logInWithCertificate(home, id);
@@ -123,7 +104,6 @@ describe("on a node that was off during the removal", () => {
     await user.send("POST", "devices", { ...sensor, name, source: "api" });
     await user.send("POST", "devices", { ...sensor, name: `${name}2`, formula: `${name} * 2` });
     const { url } = (await user.send("POST", `devices/${name}/report-url`)) as { url: string };
-    await waitFor("the plan lists the URL", () => isListed(user.id, `Report URL of the sensor ${name}`));
     const report = async () => (await fetch(`${shed.url}${new URL(url).pathname}?value=4`)).ok;
     const doubled = async () => (await shed.request(`/api/v2/devices/${name}2`)).body;
     return { ...user, doubled, report };
@@ -131,10 +111,13 @@ describe("on a node that was off during the removal", () => {
 
   let retired: Awaited<ReturnType<typeof userWithSensors>>;
   let thief: typeof retired;
+  let demoted: typeof retired;
 
   beforeAll(async () => {
     [retired, thief] = [await userWithSensors("paula"), await userWithSensors("rita")];
+    demoted = await userWithSensors("sven");
     await shed.kill("SIGKILL");
+    await asAdmin("PATCH", `users/${demoted.id}`, { roles: [] });
     await asAdmin("POST", `users/${retired.id}/remove`, {});
     await asAdmin("PATCH", `users/${thief.id}`, { disabled: true, stolen: true });
     // This must not make the theft a retirement.
@@ -150,6 +133,11 @@ describe("on a node that was off during the removal", () => {
   it("a report URL and a formula go on", async () => {
     await expect.poll(retired.report).toBe(true);
     await expect.poll(retired.doubled).toMatchObject({ state: { values: { value: 8 } } });
+  });
+
+  it("the formula of a user who has lost all rights goes on", async () => {
+    await expect.poll(demoted.report).toBe(true);
+    await expect.poll(demoted.doubled).toMatchObject({ state: { values: { value: 8 } } });
   });
 
   it("a pin stays on", async () => {
@@ -183,9 +171,6 @@ it("the theft of a node releases the pins that its logins and tokens have reserv
     const reservation = { node: homeId, resource, mode: { kind: "output" }, ttlMs: null };
     await waitFor(`${resource} is reserved`, () => send("POST", "pins", reservation).catch(() => undefined));
   }
-  const { items } = await clientOf(home).call(planRemoval, { kind: "node", id: shedId, stolen: true });
-  const stopping = items.filter(({ description, stops }) => stops && description.endsWith(`on ${home.name}`));
-  expect(stopping).toHaveLength(2);
   await asAdmin("POST", `nodes/${shedId}/revoke`, { stolen: true });
   const reserved = async () =>
     (await clientOf(home).gpio.list({ node: homeId })).items.map(({ resource }) => resource);

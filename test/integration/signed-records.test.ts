@@ -1,6 +1,5 @@
 // Features: all
 // Every kind of signed record goes through the same story, so each test builds on the one before it.
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BackupList, BackupView } from "@pi-controller/backups";
 import { listJobs } from "@pi-controller/jobs/contract";
@@ -8,8 +7,9 @@ import type { SignatureProblem } from "@pi-controller/schema";
 import { listSignatures, type SignatureView } from "@pi-controller/signatures/contract";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { becomesMember, setupCodeIn } from "../../scripts/mesh-setup.ts";
-import { bearerOf, logIn, makeJoinToken, nodeOf, revoke } from "../support/acts.ts";
-import { Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
+import { bearerOf, logIn, nodeOf, revoke } from "../support/acts.ts";
+import { joinNode } from "../support/join-node.ts";
+import { Cleanup, PeerProcess } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { makeResetCode } from "../support/reset-code.ts";
 import {
@@ -70,7 +70,7 @@ it("keeps all records valid, also on a later node, when their author changes pas
       () => true,
     ),
   );
-  newest = await joinNode("after-password");
+  newest = await addNode("after-password");
   for (const peer of [home, office, newest]) await expectValid(peer, kindsOf(signed), "bob");
   await expect
     .poll(async () => (await recordsAt(newest, { user: "bob" })).map(({ id }) => id).sort())
@@ -93,7 +93,7 @@ it("still runs a rule's job after the change of password", async () => {
 it("applies each kind's policy on an old and a new node when the author is removed after a theft", async () => {
   const { author, home } = scene;
   await asAdmin(home)("POST", `users/${author.id}/remove`, { password: home.access.password, stolen: true });
-  newest = await joinNode("after-removal");
+  newest = await addNode("after-removal");
   await expectLapsed(office, "user-removed", ({ whenLapsed, whenStolen }) => whenStolen ?? whenLapsed);
 });
 
@@ -116,7 +116,7 @@ it("cures all records with one renewal by another admin", async () => {
 it("lists what was signed on a revoked node, and applies each kind's policy on an old and a new node", async () => {
   await revoke(scene.home, await nodeOf(office));
   await office.kill("SIGKILL");
-  newest = await joinNode("after-revocation");
+  newest = await addNode("after-revocation");
   await expectLapsed(
     scene.home,
     "node-removed",
@@ -213,18 +213,13 @@ function line(kind: string, problem: string | undefined, isInEffect: boolean): s
   return `${kind}: ${problem}, ${isInEffect ? "in effect" : "ignored"}`;
 }
 
-async function startNode(name: string, flags: readonly string[] = []): Promise<PeerProcess> {
+async function startNode(name: string): Promise<PeerProcess> {
   const dataDirectory = join(cleanup.temporaryDirectory(), name);
-  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags: ["--no-mdns", ...flags] }));
+  return cleanup.peer(await PeerProcess.start({ name, dataDirectory, flags: ["--no-mdns"] }));
 }
 
-async function joinNode(name: string): Promise<PeerProcess> {
-  const { home } = scene;
-  const file = join(cleanup.temporaryDirectory(), "join-token");
-  writeFileSync(file, (await makeJoinToken(home)).token, { mode: 0o600 });
-  const peer = await startNode(name, ["--join-token-file", file]);
-  await joinByToken(home, peer);
-  peer.useAccess(home.access);
+async function addNode(name: string): Promise<PeerProcess> {
+  const peer = await joinNode(cleanup, scene.home, name);
   joined.push(peer);
   return peer;
 }

@@ -121,12 +121,6 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("a mesh that was set up with
       );
     await expect.poll(async () => [...new Set(await problems())]).toEqual(["credential-revoked"]);
   });
-
-  it("announces the lapsed signatures", async () => {
-    await expect
-      .poll(() => asObserver(office)("GET", "events?type=security.signatures.lapsed"), SLOW)
-      .toHaveProperty("items.0.data.message", expect.stringContaining("signatures have lapsed"));
-  });
 });
 
 /** A button whose rule runs a job, which uses its role to switch a bell on. */

@@ -8,7 +8,6 @@ import {
   type SecretValues,
   signerStolen,
 } from "@pi-controller/jobs/contract";
-import { planRemoval } from "@pi-controller/signatures/contract";
 import { describe, expect, it } from "vitest";
 import { addUser, logIn } from "../support/acts.ts";
 import type { KubeMesh } from "../support/kube-mesh.ts";
@@ -94,8 +93,6 @@ export function describeClusterJobObjects(mesh: () => KubeMesh): void {
       await send("POST", "jobs", { ...inCluster, name: id, schedule: { cron: "@yearly" } });
       const once = (await send("POST", "jobs", { ...inCluster, command: ["true"] })) as Job;
       const removal = { id: user.id, stolen: true };
-      const { items } = await clientOf(server).call(planRemoval, { ...removal, kind: "user" });
-      expect(items).toMatchObject([{ description: "Scheduled job miner in the cluster home", stops: true }]);
 
       await clientOf(server).call(updateUser, {
         ...removal,

@@ -14,7 +14,7 @@ import type { OneNodeUi } from "./shared.ts";
 const clientWith = (peer: PeerProcess, bearer: string) =>
   createClient({ baseUrl: peer.url, credentials: { bearer } });
 
-/** Leaves a protection whose signature has lapsed. */
+/** Leaves a protection that is up for review. */
 async function protectWithRevokedToken(peer: PeerProcess): Promise<void> {
   const { apiToken, password } = peer.access;
   const admin = clientWith(peer, apiToken);
@@ -29,11 +29,11 @@ export function describeSignaturesPage(ui: () => OneNodeUi): void {
     const cleanup = new Cleanup();
     afterEach(() => cleanup.run());
 
-    it("lets an admin find a lapsed record from the overview, renew it and delete it", async () => {
+    it("lets an admin find a stolen token's record from the overview, renew it and delete it", async () => {
       const { browser, peer } = ui();
       await protectWithRevokedToken(peer);
       const { complaints, page } = await openAsAdmin(cleanup, browser, peer);
-      const item = page.getByRole("listitem").filter({ hasText: /records? lapsed/ });
+      const item = page.getByRole("listitem").filter({ hasText: /records? could be/ });
       await item.getByRole("link", { name: "need a new signature" }).click();
       const row = page.getByRole("row").filter({ hasText: "Protection of" });
       await row.getByText("It is still in effect on this node").waitFor();

@@ -3,6 +3,7 @@ import { defineManifest, writableByOperators } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import * as z from "zod";
 import { ForgedEdits, TestMesh } from "../testing/index.ts";
+import type { Edit } from "./edit.ts";
 import { type Behaviour, ResourceStore, withResources } from "./index.ts";
 
 const spec = z.strictObject({ name: z.string(), text: z.string() });
@@ -85,6 +86,26 @@ it("signing a resource again does not bring back what was taken from that versio
 it("a reference to one of two resources with one name does not lead to the other", async () => {
   const { feature } = await startWithNamesakes();
   expect(feature().store.nameOfId("zed")).toBe("memo-2");
+});
+
+it("removing the signed record of one of two resources with one name keeps the other", async () => {
+  const { mesh, records, texts } = await startWithNamesakes();
+  const record = (await records()).find(({ key }) => key === "memo-2");
+  await mesh.run(Promise.resolve(record?.remove?.(mesh.caller())));
+  expect(texts()).toEqual({ memo: "created" });
+});
+
+it.each([
+  ["is malformed", { name: "memo" }],
+  ["has another name", { name: "other", text: "planted" }],
+])("an unverified edit whose content %s cannot be signed", async (_how, content) => {
+  const { forged, mesh, records, save, settle } = await start();
+  await save("a", "one");
+  const [edit] = forged.all() as [Edit];
+  await mesh.run(forged.put(forged.altered(edit, { version: edit.version + 1, content })));
+  await settle();
+  const renewal = Promise.resolve((await records()).at(-1)?.renew(mesh.caller()));
+  await expect(mesh.run(renewal)).rejects.toThrow("can only be deleted");
 });
 
 it("an undo does not skip the revisions that no reachable node has", async () => {

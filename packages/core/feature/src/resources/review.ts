@@ -1,6 +1,7 @@
 // The edits on which a user has to decide: those that have lost a conflict, and those whose signature is in doubt.
 import { isDeepStrictEqual } from "node:util";
 import type { CallContext } from "@pi-controller/procedures";
+import { MeshError } from "@pi-controller/schema";
 import type { Conflict, ConflictSide } from "../conflicts.ts";
 import type { RequiredRights, SignedRecord } from "../signatures.ts";
 import { type Edit, MAIN } from "./edit.ts";
@@ -25,7 +26,7 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
   const { log } = store;
   const { inReview } = store.behaviour;
   const listed = async (edit: Edit, suffix = "") => ({
-    key: `${edit.part === MAIN ? "" : `${edit.part}/`}${edit.name}${suffix}`,
+    key: `${edit.part === MAIN ? "" : `${edit.part}/`}${nameOf(store, edit)}${suffix}`,
     signature: edit.signature,
     digest: edit.digest,
     rights: edit.rights ?? store.rightsOf(edit),
@@ -34,11 +35,11 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
   });
   const records: SignedRecord[] = [];
   for (const [winner, ...losers] of partsIn(store)) {
-    const isDeletion = winner.content === null;
+    const [name, isDeletion] = [store.nameOfId(winner.id), winner.content === null];
     records.push({
       ...(await listed(winner)),
-      isInEffect: inReview !== "stops" || isDeletion || !(await store.isUnderReview(winner.name)),
-      isObsolete: isDeletion || store.find(winner.name) === undefined,
+      isInEffect: inReview !== "stops" || isDeletion || !(await store.isUnderReview(name)),
+      isObsolete: isDeletion || store.find(name) === undefined,
       renew: (call) => store.confirm(winner, [], call),
       remove: isDeletion ? undefined : (call) => apply(store, { ...winner, content: null }, call),
     });
@@ -93,15 +94,28 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
       ? { remedy: adapted, restore: undefined }
       : {
           restore: (call) =>
-            store.edit(winner.name, () => spec && restored(store, spec), call, { replaces: lost }),
+            store.edit(store.nameOfId(winner.id), () => spec && restored(store, spec), call, {
+              replaces: lost,
+            }),
         }),
     discard: (call) => store.confirm(winner, alike(), call),
   };
 }
 
-/** Makes an edit's change as the caller. */
+/** Makes an edit's change as the caller. @throws MeshError FAILED_PRECONDITION if its content is not what its description says */
 function apply<Spec extends object>(store: Store<Spec>, edit: Edit, call: CallContext): Promise<void> {
-  return store.edit(edit.name, () => store.specWith(edit), call);
+  const update = () => {
+    const spec = store.specWith(edit);
+    if (edit.content === null || (spec !== undefined && store.kind.nameOf(spec) === edit.name)) return spec;
+    throw new MeshError("FAILED_PRECONDITION", "This change is malformed, so it can only be deleted");
+  };
+  return store.edit(nameOf(store, edit), update, call);
+}
+
+/** Two resources can have one name in their edits. */
+function nameOf<Spec extends object>(store: Store<Spec>, edit: Edit): string {
+  const [main] = store.log.headsOf({ id: edit.id, part: MAIN });
+  return main?.name === edit.name ? store.nameOfId(edit.id) : edit.name;
 }
 
 function hasSameOutcome<Spec extends object>(store: Store<Spec>, one: Edit, other: Edit): boolean {
@@ -114,11 +128,11 @@ function sideOf<Spec extends object>(store: Store<Spec>, edit: Edit): ConflictSi
 }
 
 function describe<Spec extends object>(store: Store<Spec>, edit: Edit): string {
-  const { content, name, part } = edit;
+  const { content, part } = edit;
   const { behaviour } = store;
   const spec = behaviour.describe && part === MAIN ? store.specWith(edit) : undefined;
   if (spec && behaviour.describe) return behaviour.describe(spec);
-  const subject = store.subjectOf(name);
+  const subject = store.subjectOf(nameOf(store, edit));
   if (part !== MAIN) return `${content === null ? "Removal" : "Change"} of ${part} of ${subject}`;
   return content === null ? `Deletion of ${subject}` : capitalized(subject.replace(/^the /, ""));
 }

@@ -147,6 +147,9 @@ importers:
       '@pi-controller/jobs':
         specifier: workspace:*
         version: link:../features/jobs
+      '@pi-controller/kinds':
+        specifier: workspace:*
+        version: link:../features/kinds
       '@pi-controller/kubernetes':
         specifier: workspace:*
         version: link:../features/kubernetes
@@ -1518,6 +1521,21 @@ importers:
         specifier: 4.7.3
         version: 4.7.3
 
+  packages/features/kinds:
+    dependencies:
+      '@pi-controller/feature':
+        specifier: workspace:*
+        version: link:../../core/feature
+      '@pi-controller/procedures':
+        specifier: workspace:*
+        version: link:../../core/procedures
+      '@pi-controller/schema':
+        specifier: workspace:*
+        version: link:../../core/schema
+      zod:
+        specifier: 4.7.3
+        version: 4.7.3
+
   packages/features/kubernetes:
     dependencies:
       '@bufbuild/protobuf':
@@ -2180,6 +2198,9 @@ importers:
       '@pi-controller/jobs':
         specifier: workspace:*
         version: link:../packages/features/jobs
+      '@pi-controller/kinds':
+        specifier: workspace:*
+        version: link:../packages/features/kinds
       '@pi-controller/kube':
         specifier: workspace:*
         version: link:../packages/core/kube

@@ -1,5 +1,5 @@
 // `npm run workspace`: regenerates everything that follows from the package.json files, and then links the packages. That is the
-// catalog of features, and TypeScript's project references.
+// catalog of features, the list of kinds that have no feature, and TypeScript's project references.
 // `--no-install` leaves out the linking; `--check` changes nothing.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -62,6 +62,7 @@ export const smokeTests: readonly string[] = [
   "packages/features/devices/",
   ...within("packages/features/firewall/src/", ["feature.test.ts", "rules.test.ts", "rules-updater.test.ts"]),
   "packages/features/flags/",
+  "packages/features/kinds/",
   ...within("packages/features/history/src/", ["changes/", "period.test.ts", "recording/"]),
   "packages/features/identity/",
   ...within("packages/features/images/src/", ["archives.test.ts"]),

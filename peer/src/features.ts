@@ -2,6 +2,7 @@
 import type { BackupsFeature } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Feature } from "@pi-controller/feature";
+import { kindsFeature } from "@pi-controller/kinds";
 import { meshAddressFeature } from "@pi-controller/mesh-address";
 import { type Member, openShared } from "./member/feature-context.ts";
 import type { FeatureSet, MemberPorts } from "./member/feature-ports.ts";
@@ -83,6 +84,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     },
     pins,
     address,
+    kinds: kindsFeature(context(manifests.kinds)),
     backups,
     formerMesh: createFormerMesh(member),
     jobs,

@@ -52,7 +52,7 @@ export function fileFormatsPage(): string {
     section("Completion in editors", EDITORS),
     section(
       "Home file",
-      "The devices, rules, jobs, apps, flags and clusters that `pictl apply` reads and `pictl export` prints. See [The home file](../guides/home-file.md).",
+      "The devices, rules, jobs, apps, users and settings that `pictl apply` reads and `pictl export` prints. See [The home file](../guides/home-file.md).",
       ...tablesOf(homeFormat()),
     ),
     section(

@@ -12,6 +12,7 @@ import * as history from "@pi-controller/history/contract";
 import * as identity from "@pi-controller/identity/contract";
 import * as images from "@pi-controller/images/contract";
 import * as jobs from "@pi-controller/jobs/contract";
+import * as kinds from "@pi-controller/kinds/contract";
 import * as kubernetes from "@pi-controller/kubernetes/contract";
 import * as locks from "@pi-controller/locks/contract";
 import * as logs from "@pi-controller/logs/contract";
@@ -47,6 +48,7 @@ export const contracts = {
   identity,
   images,
   jobs,
+  kinds,
   kubernetes,
   locks,
   logs,

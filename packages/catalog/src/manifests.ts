@@ -11,6 +11,7 @@ import { manifest as history } from "@pi-controller/history/manifest";
 import { manifest as identity } from "@pi-controller/identity/manifest";
 import { manifest as images } from "@pi-controller/images/manifest";
 import { manifest as jobs } from "@pi-controller/jobs/manifest";
+import { manifest as kinds } from "@pi-controller/kinds/manifest";
 import { manifest as kubernetes } from "@pi-controller/kubernetes/manifest";
 import { manifest as locks } from "@pi-controller/locks/manifest";
 import { manifest as logs } from "@pi-controller/logs/manifest";
@@ -45,6 +46,7 @@ export const manifests: {
   readonly identity: typeof identity;
   readonly images: typeof images;
   readonly jobs: typeof jobs;
+  readonly kinds: typeof kinds;
   readonly kubernetes: typeof kubernetes;
   readonly locks: typeof locks;
   readonly logs: typeof logs;
@@ -78,6 +80,7 @@ export const manifests: {
   identity,
   images,
   jobs,
+  kinds,
   kubernetes,
   locks,
   logs,

@@ -59,6 +59,7 @@ export const START_ORDER = {
   views: {},
   address: {},
   flags: {},
+  kinds: {},
   topology: {},
   links: {},
   firewall: {

@@ -46,7 +46,7 @@ const exportFlags = { context: contextFlag } as const;
 export const exportCommand: CustomCommand = {
   summary: "Print the mesh's configuration as a file for pictl apply",
   description:
-    "It has labels, clusters, flags, devices, rules, templates, views, jobs and apps.\nJobs are schedules and services, with the names of their secrets but not the values.\nOf apps it has the settings; pictl apps files saves their files.",
+    "It has all that you may see, from devices and rules to settings and users, but no secrets.\nJobs are schedules and services, with the names of their secrets but not the values.\nOf apps it has the settings; pictl apps files saves their files.",
   flags: exportFlags,
   example: "> home.yaml",
   async run(args, { terminal, withMesh }) {

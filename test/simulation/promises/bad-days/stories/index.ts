@@ -18,6 +18,7 @@ export const exceptions: Partial<Record<FeatureName, string>> = {
   apps: "Every change needs Docker, which cannot follow a virtual clock",
   firewall: "A change is confirmed over new connections to each node's real ports",
   identity: "It needs two machines with one identity, and the simulated network has one for each",
+  kinds: "It only opens resource stores, which the other stories use",
   kubernetes: "It has no change of its own, and needs a Kubernetes API server",
   meshAddress: "The address must be in the subnet of a real network interface",
   problems: "Every trouble checks the list",

@@ -1,0 +1,11 @@
+import type { Manifest } from "@pi-controller/schema";
+import * as contract from "./contract.ts";
+import type { PlainKind } from "./plain-kind.ts";
+
+export const plainKinds: readonly PlainKind[] = Object.values<PlainKind>({ ...contract });
+
+export function manifestOf(kinds: readonly PlainKind[]): Pick<Manifest, "name" | "resources"> {
+  return { name: "kinds", resources: Object.fromEntries(kinds.map(({ kind, roles }) => [kind, roles])) };
+}
+
+export const manifest = manifestOf(plainKinds);

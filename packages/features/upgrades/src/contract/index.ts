@@ -111,6 +111,7 @@ export const catchUpVersion = defineResource({
   path: `${upgrades}/catch-up`,
   page: "updates",
   needsPassword: true,
+  file: { madeBy: "pictl updates catch-up enable" },
   verbs: ["history", "undo"],
 });
 

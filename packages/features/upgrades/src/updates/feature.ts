@@ -76,7 +76,7 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
       stepAction({
         name: "upgrades.download",
         isCoveredBy: oneOf({ verb: "create", resource: "upgrades" }),
-        input: z.object({ url: z.string(), record: peerPackages.spec, edit: z.unknown() }),
+        input: z.object({ url: z.string(), record: peerPackages.spec, edit: z.unknown().optional() }),
         run: async (input, step) => (await updates.load()).download(input, step),
       }),
     ],

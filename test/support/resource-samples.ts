@@ -6,6 +6,7 @@ import { productVersion } from "../../peer/src/version.ts";
 import { prepareForStandIn } from "../k3s/simulated-machine.ts";
 import { addUser } from "./acts.ts";
 import type { PeerProcess } from "./peer-process.ts";
+import { plainKinds } from "./plain-kinds.ts";
 import { finish, otherAddress, type Send } from "./signed-kinds.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -52,7 +53,12 @@ export const commands: Readonly<Record<string, string>> = {
 };
 
 /** These need clusters: see `test/simulation/promises/cluster-resources.test.ts`. */
-export const withoutSample = ["quotas.set", "service-offers.set"];
+export const withoutSample = [
+  "quotas.set",
+  "service-offers.set",
+  // These have only the routes that `one-file-kind.test.ts` tries.
+  ...plainKinds.flatMap(({ procedures }) => procedures.set?.name ?? []),
+];
 
 /** A sample that one PUT makes. */
 function saved(path: string, body: Fields, patch: Fields, more: Partial<Sample> = {}): Sample {

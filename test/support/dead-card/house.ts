@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { addUser, bearerOf, logIn, nodeOf } from "../acts.ts";
 import type { Cleanup, PeerProcess } from "../peer-process.ts";
+import { makePlainKinds } from "../plain-kinds.ts";
 import { type Scene, sendWith, signedKinds } from "../signed-kinds.ts";
 import { startSink } from "../signed-scene.ts";
 import { waitFor } from "../wait.ts";
@@ -70,6 +71,7 @@ export async function buildHouse(
     if (!skipped.includes(kind)) await make?.(scene);
   await addSecrets(scene);
   await addSettings(scene);
+  await makePlainKinds(send);
   const directory = await jobDirectoryAt(home);
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, "state"), JOB_STATE);

@@ -28,6 +28,10 @@ export const declaredSections: readonly Section[] = kinds
   .map(sectionOf)
   .toSorted((one, other) => one.key.localeCompare(other.key, "en"));
 
+export function sectionKeyOf({ file, kind }: ResourceKind): string {
+  return file?.section ?? kind.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
 function sectionOf(kind: ResourceKind): Section<DeclaredItem> {
   const { file, key, limit, mapNodes, needsPassword, noun, rights } = kind;
   const { list, remove, save } = fileProcedures(kind);
@@ -42,7 +46,7 @@ function sectionOf(kind: ResourceKind): Section<DeclaredItem> {
     revision: before?.revision ?? "none",
   });
   return {
-    key: file?.section ?? kind.kind.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase()),
+    key: sectionKeyOf(kind),
     noun,
     limit,
     schema: itemSchemaOf(kind),

@@ -34,15 +34,16 @@ export function itemSchemaOf(kind: ResourceKind): z.ZodObject {
 /** They have the kind's own rights and kind of change, so the gateway checks and audits them like its other procedures. */
 export function fileProcedures(kind: ResourceKind) {
   const { changes = "configuration", key, noun, rights } = kind;
-  const isSingle = key.length === 0;
   const path = `/api/v2/file-items/${kind.kind}`;
   const own = [path, ...key.map((field) => `{${field}}`)].join("/");
+  // The handler leaves out those that the user may not get.
+  const { name, namespace, resource, verb } = rights.get;
   const list = procedure({
     name: `${kind.kind}.export-items`,
     summary: `List each ${noun} for a home file`,
     input: emptySchema,
     output: listedSchema,
-    right: isSingle ? rights.get : rights.list,
+    right: { verb, resource, ...(name && { anyName: true }), ...(namespace && { namespace: { any: true } }) },
     effect: "read",
     http: { method: "GET", path, isInternal: true },
   });
@@ -61,7 +62,7 @@ export function fileProcedures(kind: ResourceKind) {
     isUntimed: true,
     http: { method: "POST", path: own, maxBodyBytes: LARGE_BODY_BYTES, isInternal: true },
   });
-  if (isSingle) return { list, save };
+  if (key.length === 0) return { list, save };
   const remove = procedure({
     name: `${kind.kind}.prune-item`,
     summary: `Delete the ${noun} that a home file lacks`,

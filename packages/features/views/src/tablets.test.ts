@@ -1,7 +1,7 @@
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { DAY_MS, rulesAllow } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { deleteTablet, deleteView, pairTablet, setView } from "./contract/index.ts";
+import { deleteTablet, deleteView, pairTablet, setView, tablets } from "./contract/index.ts";
 import { startHome } from "./mesh.fixture.ts";
 
 const request = { name: "kitchen", view: "hall", code: "CODE" };
@@ -195,4 +195,11 @@ describe("the backup of tablets", () => {
       code: "PERMISSION_DENIED",
     });
   });
+});
+
+it("undoes the pairing of a tablet, but not its removal", async () => {
+  const { mesh } = await paired();
+  const undo = () => mesh.call(tablets.procedures.undo, { name: "kitchen" });
+  expect(await undo()).toMatchObject({ spec: null });
+  await expect(undo()).rejects.toThrow("Pair that tablet again");
 });

@@ -43,7 +43,7 @@ export function fileImplementations(store: Store): Implementation[] {
   ].filter((implementation) => implementation !== undefined);
 }
 
-/** The right to list is not enough, since a list may show less than the spec has. */
+/** It takes the right to get, since a list may show less than the spec has. */
 async function maySee(store: Store, resource: Stored<object>, requester: Requester): Promise<boolean> {
   const { get } = store.kind.rights;
   const inNamespace = get.namespace && { namespace: { field: "namespace", ...get.namespace } };

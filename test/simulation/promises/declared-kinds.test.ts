@@ -1,0 +1,72 @@
+// What every declared kind must have.
+// Features: all
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { contracts } from "@pi-controller/catalog/contracts";
+import { manifests } from "@pi-controller/catalog/manifests";
+import { definitionsOf, kindsOf } from "@pi-controller/client/definitions";
+import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
+import { fileProcedures } from "@pi-controller/procedures/resource-file";
+import { accessModelOf } from "@pi-controller/schema";
+import { expect, it } from "vitest";
+import { sections } from "../../../packages/cli/src/home/sections.ts";
+import { repositoryRoot } from "../../../scripts/processes.ts";
+
+const WITHOUT_CONTRACT: Readonly<Record<string, string>> = {
+  tablets:
+    "A tablet has no second version, since it can only be paired and removed. tablets.test.ts covers that",
+};
+
+const declared = Object.values<object>(contracts).flatMap((contract) =>
+  kindsOf({ contract }).map((kind) => ({
+    kind,
+    contract,
+    exportedAs: Object.entries(contract).find(([, value]) => value === kind)?.[0] ?? "",
+  })),
+);
+
+/** The first group of each match in the packages' files. */
+function namesIn(files: string, pattern: RegExp): string[] {
+  return globSync(`packages/features/*/src/**/${files}`, { cwd: repositoryRoot }).flatMap((path) =>
+    Array.from(readFileSync(join(repositoryRoot, path), "utf8").matchAll(pattern), ([, name = ""]) => name),
+  );
+}
+
+it("finds every declaration in a contract", () => {
+  const names = namesIn(
+    "!(*.test|*.fixture|*.example).ts",
+    /const (\w+) = (?:plainKind\(\s*)?defineResource\(/g,
+  );
+  expect(declared.map(({ exportedAs }) => exportedAs).toSorted()).toEqual(names.toSorted());
+});
+
+it("runs describeKind on every kind", () => {
+  const tested = namesIn("*.test.ts", /describeKind(?:<.*>)?\(\s*(\w+),/g);
+  // The package `kinds` runs it on all of its own.
+  const untested = declared.filter(
+    ({ contract, exportedAs }) => contract !== contracts.kinds && !tested.includes(exportedAs),
+  );
+  expect(untested.map(({ kind }) => kind.kind)).toEqual(Object.keys(WITHOUT_CONTRACT));
+});
+
+it.each(["history", "undo"] as const)("offers the %s of every kind", (verb) => {
+  const offered = definitionsOf(contracts).map(({ name }) => name);
+  const lacking = declared.filter(
+    ({ kind }) => !offered.includes(kind.procedures[verb]?.name ?? `${kind.kind}.${verb}`),
+  );
+  expect(lacking.map(({ kind }) => kind.kind)).toEqual([]);
+});
+
+it("demands only rights that a manifest declares", () => {
+  const { resources } = accessModelOf(Object.values(manifests));
+  const unknown = declared
+    .flatMap(({ kind }) => [kind.procedures, fileProcedures(kind)])
+    .flatMap((procedures) => Object.values<ProcedureDefinition>(procedures))
+    .filter(({ right }) => right !== "authenticated" && !resources.includes(right.resource));
+  expect(unknown.map(({ name }) => name)).toEqual([]);
+});
+
+it("gives no two sections of the home file one key", () => {
+  const keys = sections.map(({ key }) => key);
+  expect(keys).toEqual([...new Set(keys)]);
+});

@@ -117,7 +117,8 @@ it("names the command for what it cannot create, and prunes no such thing", asyn
 
 it("sees no change in what a node would store as it is now", async () => {
   const flag = (overrides: string) => `flags: [{ name: holiday, value: 1, overrides: [${overrides}] }]`;
-  await apply(flag('{ node: pi-a, value: 2 }, { labels: "a=1,b=2", value: 3 }'));
+  const saved = await apply(flag('{ node: pi-a, value: 2 }, { labels: "a=1,b=2", value: 3 }'));
+  expect(saved.printed).toMatch(/^update flag holiday\n/);
   expect((await apply(flag('{ labels: "b=2,a=1", value: 3 }, { node: pi-a, value: 2 }'))).printed).toBe(
     "Nothing to change.\n",
   );

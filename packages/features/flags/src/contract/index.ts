@@ -81,6 +81,7 @@ export const flags = defineResource({
     delete: { effect: "write" },
   },
   file: {
+    isWritable: true,
     schema: fileItemSchema,
     toSpec: (flag: z.output<typeof fileItemSchema>) => ({ ...flag, type: typeOfFlagValue(flag.value) }),
   },

@@ -1,8 +1,9 @@
 import { TestMesh } from "@pi-controller/feature/testing";
+import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { manifest } from "@pi-controller/roster/manifest";
 import { expect, it } from "vitest";
-import { clearLocation, getLocation, setLocation } from "./contract/index.ts";
-import { locationCollection, locationFeature } from "./location.ts";
+import { clearLocation, getLocation, meshLocation, setLocation } from "./contract/index.ts";
+import { locationFeature } from "./location.ts";
 import { checkLocation } from "./location-check.ts";
 import { cityIn } from "./principal-city.ts";
 
@@ -26,11 +27,14 @@ async function startMesh() {
   return { mesh, locationAt, observed };
 }
 
-it("keeps a rounded location on other nodes, across their restart", async () => {
+describeKind(meshLocation, async () => ({
+  mesh: (await startMesh()).mesh,
+  specs: [{ location: "52.52, 13.41" }, { location: "48.14, 11.58" }, { location: "-33.87, 151.21" }],
+}));
+
+it("rounds a location", async () => {
   const { mesh, locationAt } = await startMesh();
   await mesh.call(setLocation, { location: "52.5213, 13.4094" }, { at: "a" });
-  expect(await locationAt("b")).toEqual(berlin);
-  await mesh.restart("b");
   expect(await locationAt("b")).toEqual(berlin);
 });
 
@@ -48,12 +52,14 @@ it("refuses text that is not a location", async () => {
   await expect(mesh.call(setLocation, { location: "Berlin" })).rejects.toThrow("must be a latitude");
 });
 
-it("ignores a location that no admin has signed", async () => {
-  const { mesh, locationAt } = await startMesh();
-  const records = mesh.node("b").documents.mesh.collection(locationCollection);
-  await mesh.run(records.put("mesh", { location: berlin, signature: "none" }));
-  expect(await locationAt("a")).toBeNull();
-});
+describeFormer(meshLocation, async () => ({
+  mesh: (await startMesh()).mesh,
+  record: { location: berlin },
+  signed: '{"kind":"location","location":{"latitude":52.52,"longitude":13.41}}',
+  forged: { location: { latitude: 1, longitude: 1 } },
+  spec: { location: "52.52, 13.41" },
+  backup: berlin,
+}));
 
 it("suggests the principal city of a time zone", () => {
   const table = "# Comment\nUS\t+404251-0740023\tAmerica/New_York\tEastern\n";

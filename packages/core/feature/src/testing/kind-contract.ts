@@ -8,6 +8,8 @@ import { applyAll, heldBy, restoreRequest, savedBy } from "./recovery.ts";
 import { TEST_PASSWORD } from "./test-machine.ts";
 import type { TestMesh } from "./test-mesh.ts";
 
+export { describeFormer } from "./former-contract.ts";
+
 export interface KindUnderTest<Spec> {
   /** It has the nodes `a` and `b`, and no resource of this kind. */
   readonly mesh: Pick<

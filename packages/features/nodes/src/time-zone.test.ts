@@ -1,8 +1,10 @@
 import { TestMesh } from "@pi-controller/feature/testing";
+import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
+import type { CallContext } from "@pi-controller/procedures";
 import { manifest } from "@pi-controller/roster/manifest";
 import { describe, expect, it } from "vitest";
-import { getTimeZone, setTimeZone, type ZonedItem } from "./contract/index.ts";
-import { timeZoneCollection, timeZoneFeature } from "./time-zone.ts";
+import { getTimeZone, meshTimeZone, setTimeZone, type ZonedItem } from "./contract/index.ts";
+import { timeZoneFeature } from "./time-zone.ts";
 
 const items: readonly ZonedItem[] = [
   { kind: "job", name: "report", timeZone: "UTC" },
@@ -11,7 +13,13 @@ const items: readonly ZonedItem[] = [
 
 async function startMesh() {
   const changes: string[] = [];
-  const follower = { followTimeZone: async (change: string) => void changes.push(change) };
+  const followerCalls: CallContext[] = [];
+  const follower = {
+    async followTimeZone(change: string, call: CallContext) {
+      changes.push(change);
+      followerCalls.push(call);
+    },
+  };
   const mesh = new TestMesh({
     manifests: [manifest],
     features: (context) => ({
@@ -23,16 +31,28 @@ async function startMesh() {
     await mesh.clock.advance(1_000);
     return (await mesh.call(getTimeZone, {}, { at })).timeZone;
   };
-  return { changes, mesh, zoneAt };
+  return { changes, followerCalls, mesh, zoneAt };
 }
 
+describeKind(meshTimeZone, async () => ({
+  mesh: (await startMesh()).mesh,
+  specs: [{ timeZone: "Asia/Tokyo" }, { timeZone: "Europe/Berlin" }, { timeZone: "America/Chicago" }],
+}));
+
+describeFormer(meshTimeZone, async () => ({
+  mesh: (await startMesh()).mesh,
+  record: { timeZone: "Asia/Tokyo" },
+  signed: '{"kind":"time zone","timeZone":"Asia/Tokyo"}',
+  forged: { timeZone: "UTC" },
+  spec: { timeZone: "Asia/Tokyo" },
+  backup: "Asia/Tokyo",
+}));
+
 describe("the mesh's time zone", () => {
-  it("reaches the other nodes, and survives their restart", async () => {
+  it("is stored in its standard spelling", async () => {
     const { mesh, zoneAt } = await startMesh();
     expect(await zoneAt("b")).toBeNull();
     await mesh.call(setTimeZone, { timeZone: "europe/berlin" }, { at: "a" });
-    expect(await zoneAt("b")).toBe("Europe/Berlin");
-    await mesh.restart("b");
     expect(await zoneAt("b")).toBe("Europe/Berlin");
   });
 
@@ -67,10 +87,16 @@ describe("the mesh's time zone", () => {
     await expect(mesh.call(setTimeZone, { timeZone: "Berlin" })).rejects.toThrow("must be an IANA time zone");
   });
 
-  it("ignores a record that no admin has signed", async () => {
-    const { mesh, zoneAt } = await startMesh();
-    const records = mesh.node("b").documents.mesh.collection(timeZoneCollection);
-    await mesh.run(records.put("mesh", { timeZone: "Asia/Tokyo", signature: "none" }));
-    expect(await zoneAt("a")).toBeNull();
+  it("moves the schedules back when it is undone", async () => {
+    const { changes, mesh } = await startMesh();
+    for (const timeZone of ["Asia/Tokyo", "Europe/Berlin"]) await mesh.call(setTimeZone, { timeZone });
+    await mesh.call(meshTimeZone.procedures.undo, {});
+    expect(changes.at(-1)).toBe("Asia/Tokyo");
+  });
+
+  it("does not apply its revision to the schedules that follow it", async () => {
+    const { followerCalls, mesh } = await startMesh();
+    await mesh.call(setTimeZone, { timeZone: "Asia/Tokyo" }, { context: { ifMatch: ["none"] } });
+    expect(followerCalls.map((call) => call.ifMatch)).toEqual([undefined]);
   });
 });

@@ -1,26 +1,11 @@
-import { defineCollection } from "@pi-controller/document";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
+import { ResourceStore, withResources } from "@pi-controller/feature/resources";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import type { manifest } from "@pi-controller/roster/manifest";
 import type { TimePolicy } from "@pi-controller/schema";
-import * as z from "zod";
 import { clockProblems } from "./clock-problems.ts";
-import {
-  type ClockView,
-  confirmClock,
-  confirmNodeClock,
-  getClock,
-  setClockPolicy,
-  timePolicySchema,
-} from "./contract/index.ts";
-import { meshSetting } from "./mesh-setting.ts";
-
-const policyCollection = defineCollection({
-  name: "clock-policy",
-  backup: { part: "clock-policy" },
-  schema: z.object({ afterBoot: timePolicySchema, signature: z.string().max(8_192) }),
-});
+import { type ClockView, clockPolicy, confirmClock, confirmNodeClock } from "./contract/index.ts";
+import { formerClockPolicy } from "./migrations/clock-policy.ts";
 
 /** The port for the confirmation of this node's time. */
 export interface OwnTime {
@@ -37,16 +22,15 @@ export interface ClockFeature extends Feature {
 /** Lets users see whether the time is confirmed, confirm it, and choose whether nodes wait for that. */
 export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: OwnTime): ClockFeature {
   const { calls, clock, nodes, now, trust } = context;
-  const setting = meshSetting(context, {
-    collection: policyCollection,
-    noun: "clock policy",
+  const store = new ResourceStore(context, clockPolicy, {
+    showSetting: () => view(),
     describe: ({ afterBoot }) => `Time after a boot: ${afterBoot}`,
     // Waiting keeps rules from switching at the wrong time.
-    isCautious: (record) => record?.afterBoot === "wait",
-    restore: ({ afterBoot }, call) => calls.call(setClockPolicy, { afterBoot }, call),
+    isCautious: (spec) => spec?.afterBoot === "wait",
+    backup: { description: "Whether nodes wait for the time after a boot" },
+    formerly: formerClockPolicy,
   });
-  const chosen = () => setting.current()?.afterBoot;
-  const policy = (): TimePolicy => chosen() ?? "auto";
+  const policy = (): TimePolicy => store.find()?.spec.afterBoot ?? "auto";
   const view = (): ClockView => ({
     ...ownTime.status(),
     time: new Date(now()).toISOString(),
@@ -64,13 +48,9 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
     return others.filter((node) => !told.has(node)).map((node) => nodes.nameOf(node));
   }
 
-  return {
+  return withResources([store], {
     policy,
     procedures: [
-      implement(getClock, (_, call) => {
-        setting.tellRevision(call);
-        return view();
-      }),
       implement(confirmClock, async ({ time }, call) => {
         const receivedMs = clock.monotonic();
         // The others first, while they still share this node's time: they check the caller's credentials against it.
@@ -82,30 +62,7 @@ export function clockFeature(context: FeatureContext<typeof manifest>, ownTime: 
         await ownTime.confirm(Date.parse(time));
         return {};
       }),
-      implement(setClockPolicy, async (input, call) => {
-        await setting.set(input, call);
-        return view();
-      }),
     ],
     problems: { current: () => clockProblems(nodes, { ...trust.clock.status(), ...ownTime.status() }) },
-    services: setting.services,
-    signedRecords: [setting.records],
-    conflicts: () => setting.records.conflicts(),
-    backupParts: [policyBackupPart(chosen)],
-  };
-}
-
-function policyBackupPart(chosen: () => TimePolicy | undefined): BackupPart<TimePolicy> {
-  const name = "clock-policy";
-  return {
-    name,
-    description: "Whether nodes wait for the time after a boot",
-    schema: timePolicySchema,
-    save: chosen,
-    compare(afterBoot, { calls, context }) {
-      const change = `${afterBoot}, now ${chosen() ?? "auto"}`;
-      const apply = () => calls.call(setClockPolicy, { afterBoot }, context);
-      return { names: [name], differences: afterBoot === chosen() ? [] : [{ name, change, apply }] };
-    },
-  };
+  });
 }

@@ -1,4 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import {
   nodeIdSchema,
   TIME_POLICIES,
@@ -12,7 +13,7 @@ import * as z from "zod";
 const path = "/api/v2/mesh/clock";
 const right = { verb: "update", resource: "mesh" } as const;
 
-export const timePolicySchema = z.enum(TIME_POLICIES);
+const timePolicySchema = z.enum(TIME_POLICIES);
 
 const clockViewSchema = z.object({
   time: timestampSchema,
@@ -25,17 +26,30 @@ const clockViewSchema = z.object({
 });
 export type ClockView = z.infer<typeof clockViewSchema>;
 
-export const getClock = procedure({
-  name: "clock.get",
-  summary: "Show this node's time, and whether it is confirmed",
-  input: z.strictObject({}),
-  output: clockViewSchema,
-  right: "authenticated",
-  effect: "read",
-  errors: [],
-  isRevised: true,
-  http: { method: "GET", path },
+export const clockPolicy = defineResource({
+  ...setting({ verb: "get", resource: "mesh" }, right),
+  kind: "clock-policy",
+  noun: "clock policy",
+  path,
+  page: "mesh",
+  spec: z.strictObject({
+    afterBoot: timePolicySchema.describe(
+      "wait: until the time is confirmed; continue: use the node's own clock; auto: wait if the mesh has had a time server lately",
+    ),
+  }),
+  shown: clockViewSchema,
+  verbs: ["get", "set", "history", "undo"],
+  names: { get: "clock.get", set: "clock.after-boot" },
+  details: {
+    get: {
+      summary: "Show this node's time, and whether it is confirmed",
+      right: "authenticated",
+      effect: "read",
+    },
+    set: { summary: "Choose whether nodes wait for the time after a boot" },
+  },
 });
+export const { get: getClock, set: setClockPolicy } = clockPolicy.procedures;
 
 export const confirmClock = procedure({
   name: "clock.confirm",
@@ -58,22 +72,6 @@ export const confirmNodeClock = procedure({
   output: z.object({}),
   right,
   at: ({ node }) => node,
-});
-
-export const setClockPolicy = procedure({
-  name: "clock.after-boot",
-  summary: "Choose whether nodes wait for the time after a boot",
-  input: z.strictObject({
-    afterBoot: timePolicySchema.describe(
-      "wait: until the time is confirmed; continue: use the node's own clock; auto: wait if the mesh has had a time server lately",
-    ),
-  }),
-  output: clockViewSchema,
-  right,
-  changes: "configuration",
-  errors: [],
-  isRevised: true,
-  http: { method: "PUT", path },
 });
 
 /** Where a node's time comes from, as a sentence for users. */

@@ -2,9 +2,10 @@ import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { applyAll, restoreRequest, savedBy, TestMesh } from "@pi-controller/feature/testing";
+import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { directClient, type RootAccess, type RootClientFactory } from "@pi-controller/hosts";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { getMeshAddress, setMeshAddress } from "./contract/index.ts";
+import { getMeshAddress, setMeshAddress, virtualAddress } from "./contract/index.ts";
 import { meshAddressFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
 import { addressActions } from "./root/index.ts";
@@ -70,6 +71,30 @@ it("rewrites an outdated check script at its start, without stopping keepalived"
   await mesh.clock.advance(1_000);
   expect(files.get(path)).toContain("GET /api/v2/session ");
   expect(commands).toEqual(["--version", "is-active", "reload"]);
+});
+
+async function twoNodes() {
+  const { mesh } = await meshAt("192.0.2.10");
+  await mesh.add("b");
+  return mesh;
+}
+
+describeKind(virtualAddress, async () => ({
+  mesh: await twoNodes(),
+  specs: [{ address: "192.0.2.50" }, { address: "192.0.2.51" }, { address: "192.0.2.52" }],
+}));
+
+describeFormer(virtualAddress, async () => ({
+  mesh: await twoNodes(),
+  record: { address: "192.0.2.50", site: "barn" },
+  signed: '{"address":"192.0.2.50","kind":"mesh address"}',
+  forged: { address: "192.0.2.1" },
+  spec: { address: "192.0.2.50", site: "barn" },
+}));
+
+it("reads the virtual address in a backup of 0.4.0", async () => {
+  const saved = { address: "192.0.2.50" };
+  expect((await meshAt("192.0.2.10")).part.schema.parse(saved)).toMatchObject({ resources: [saved] });
 });
 
 it("brings the virtual address back from a backup", async () => {

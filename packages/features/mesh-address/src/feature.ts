@@ -1,20 +1,15 @@
+import assert from "node:assert";
 import { networkInterfaces } from "node:os";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
+import { ResourceStore, withResources } from "@pi-controller/feature/resources";
 import { requireSigner } from "@pi-controller/feature/signing";
-import { type CallContext, demand, implement } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
-import * as z from "zod";
-import { getMeshAddress, type MeshAddress, removeMeshAddress, setMeshAddress } from "./contract/index.ts";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
+import { type MeshAddress, virtualAddress } from "./contract/index.ts";
+import { formerAddress } from "./migrations/index.ts";
 import { invalidAddress, ownNetworks, requireNetwork, siteOfAddress } from "./networks.ts";
 import { keepalivedFindings, VacancyWatch } from "./problems.ts";
-import {
-  addressNodesCollection,
-  createSignedAddress,
-  MESH,
-  meshAddressesCollection,
-  type SignedAddress,
-} from "./records.ts";
+import { type AddressStore, addressNodesCollection, type ChosenAddress } from "./records.ts";
 import { addressActions } from "./root/index.ts";
 import { VirtualAddressReconciler } from "./virtual-address-reconciler.ts";
 
@@ -43,7 +38,20 @@ export interface MeshAddressFeature extends Feature {
 /** Gives the mesh one virtual IP address, at which a running node always answers. */
 export function meshAddressFeature(context: FeatureContext): MeshAddressFeature {
   const { apiUrl, boardOf, clock, documents, nodes, siteOf } = context;
-  const signedAddress = createSignedAddress(context);
+  const store: AddressStore = new ResourceStore<ChosenAddress, MeshAddress>(context, virtualAddress, {
+    async check({ address }, before, call) {
+      await requireSigner(call);
+      if (address !== before?.address) await requireFree(context, address);
+      return withSite(context, store, address);
+    },
+    restorable: ({ address }) => withSite(context, store, address),
+    afterEdit: () => reconciler.refresh(),
+    showSetting: () => view(),
+    describe: ({ address }) => `Virtual address ${address}`,
+    recordKind: "mesh-address",
+    backup: { stepTitle: "Restore the virtual address" },
+    formerly: formerAddress,
+  });
   const vacancy = new VacancyWatch(clock);
   const host = context.rootClient(addressActions);
   const reconciler = new VirtualAddressReconciler({
@@ -51,7 +59,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     host,
     self: nodes.self,
     interfaces: networkInterfaces,
-    signedAddress,
+    store,
     otherAddresses: () => otherAddresses(context),
     isOwnSite: (chosen) => siteOfAddress(chosen, nodes.all().map(siteOf)) === siteOf(nodes.self),
     onPoll: () => vacancy.record(unsortedView()),
@@ -82,37 +90,14 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     return { ...known, state: problem !== null ? "off" : hasIt ? "has-it" : "ready", problem };
   };
 
-  return {
-    procedures: [
-      implement(getMeshAddress, (_, { tell }) => {
-        tell?.({ revision: signedAddress.revisionOf(MESH) });
-        return view();
-      }),
-      implement(setMeshAddress, async ({ address }, call) => {
-        await requireSigner(call);
-        const current = await signedAddress.get(MESH);
-        if (address !== current?.address) await requireFree(context, address);
-        const site = (address === current?.address ? current.site : siteOf(nodes.self)) ?? "";
-        await signedAddress.put({ address, ...(site !== "" && { site }) }, call);
-        await reconciler.refresh();
-        return view();
-      }),
-      implement(removeMeshAddress, async (_, call) => {
-        await signedAddress.delete(MESH, call);
-        await reconciler.refresh();
-        return null;
-      }),
-    ],
+  return withResources([store], {
     problems: {
       current: () => [
         ...vacancy.findings(),
         ...keepalivedFindings(nodes.nameOf(nodes.self), reconciler.failure()),
       ],
     },
-    services: [signedAddress, reconciler],
-    signedRecords: [signedAddress],
-    backupParts: [addressBackupPart(signedAddress)],
-    conflicts: () => signedAddress.conflicts(),
+    services: [reconciler],
     sharedAddresses() {
       const address = reconciler.current();
       return address === null ? [] : [address];
@@ -124,39 +109,56 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
         demand(call.requester, { verb: "update", resource: "mesh" });
         if (address !== reconciler.current()) await requireFree(context, address);
       },
-      ...deferredChoice(signedAddress, () => siteOf(nodes.self)),
+      ...deferredChoice(context, store),
       install: () => host.installKeepalived().then(() => reconciler.retrySoon()),
     },
-  };
+  } satisfies MeshAddressFeature);
 }
 
-/** Separates signing from setting, so that an operation can set the address as a step, and take it back. */
+/** A new address belongs to the site at which it was found to be free. */
+function withSite({ nodes, siteOf }: FeatureContext, store: AddressStore, address: string): ChosenAddress {
+  const current = store.find()?.spec;
+  const site = address === current?.address ? current.site : siteOf(nodes.self);
+  return site ? { address, site } : { address };
+}
+
+/** The user signs the address and its removal in advance, so that an operation can set it as a step, and take it back. */
 function deferredChoice(
-  signedAddress: SignedAddress,
-  ownSite: () => string | undefined,
+  context: FeatureContext,
+  store: AddressStore,
 ): Pick<MeshAddressFeature["setup"], "set" | "sign" | "unset"> {
-  const recordOf = (choice: string) => meshAddressesCollection.schema.parse(JSON.parse(choice));
+  const { log } = store;
+  const editsIn = (choice: string) => [parseJson(choice)].flat().map((record) => log.decode(record));
   return {
     async sign(address, call) {
-      await requireSigner(call);
-      const site = ownSite() ?? "";
-      return JSON.stringify(await signedAddress.sign({ address, ...(site !== "" && { site }) }, call));
+      const edit = log.decode(await store.prepare(withSite(context, store, address), call));
+      assert(edit);
+      const removal = {
+        part: edit.part,
+        content: null,
+        heads: [edit],
+        replaces: [edit],
+        rank: "lowest",
+      } as const;
+      const edits = [edit, ...(await log.signAll({ id: edit.id, name: edit.name }, [removal], call))];
+      return JSON.stringify(edits.map(({ record }) => record));
     },
     async set(choice) {
-      const record = recordOf(choice);
-      if ((await signedAddress.problemOf(record)) !== undefined)
+      const [edit] = editsIn(choice);
+      if (edit === undefined || (await log.problemOf(edit)) !== undefined)
         throw new MeshError(
           "FAILED_PRECONDITION",
           "The login that chose the virtual address is no longer valid",
         );
-      const current = await signedAddress.get(MESH);
-      if (current === undefined) await signedAddress.putSigned(record);
-      else if (current.address !== record.address)
-        throw new MeshError("FAILED_PRECONDITION", `The mesh now has the virtual address ${current.address}`);
+      if (store.find() === undefined) await log.publish(edit.record);
+      const address = store.find()?.spec.address;
+      const now = address === undefined ? "no virtual address" : `the virtual address ${address}`;
+      if (address !== store.specWith(edit)?.address)
+        throw new MeshError("FAILED_PRECONDITION", `The mesh now has ${now}`);
     },
     async unset(choice) {
-      const current = await signedAddress.get(MESH);
-      if (current?.signature === recordOf(choice).signature) await signedAddress.delete(MESH);
+      const [edit, removal] = editsIn(choice);
+      if (store.find()?.signature === edit?.signature) await log.publish(removal?.record);
     },
   };
 }
@@ -182,27 +184,4 @@ function otherAddresses({ apiUrlsOf, nodes, siteOf }: FeatureContext): string[] 
     .flatMap((node) => apiUrlsOf(node))
     .map((url) => new URL(url).hostname)
     .filter((address) => !address.startsWith("["));
-}
-
-/** The address is set as a user would set it, so it is refused if the network has changed or another machine has taken it. */
-function addressBackupPart(signedAddress: Pick<SignedAddress, "get">): BackupPart<{ address: string }> {
-  return {
-    name: "mesh-address",
-    description: "The virtual address",
-    stepTitle: "Restore the virtual address",
-    schema: z.object({ address: z.ipv4() }),
-    async save() {
-      const current = await signedAddress.get(MESH);
-      return current && { address: current.address };
-    },
-    async compare({ address }, { calls, context }) {
-      const difference = {
-        name: address,
-        change: "Make it the virtual address",
-        apply: () => calls.call(setMeshAddress, { address }, context),
-      };
-      const isSet = (await signedAddress.get(MESH))?.address === address;
-      return { names: [address], differences: isSet ? [] : [difference] };
-    },
-  };
 }

@@ -9,13 +9,13 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { networkWith, ownNetworks, routerIdOf } from "./networks.ts";
-import { addressNodesCollection, MESH, meshAddressesCollection, type SignedAddress } from "./records.ts";
+import { type AddressStore, addressNodesCollection } from "./records.ts";
 import type { AddressClient } from "./root/index.ts";
 import type { SharedAddress } from "./root/schemas.ts";
 
 export interface VirtualAddressReconcilerComponents extends ReconcilerComponents {
   readonly host: AddressClient;
-  readonly documents: Pick<Documents, "mesh" | "own">;
+  readonly documents: Pick<Documents, "own">;
   readonly self: NodeId;
   /** The addresses of the other members at this site, including those that are down. */
   readonly otherAddresses: () => readonly string[];
@@ -23,7 +23,7 @@ export interface VirtualAddressReconcilerComponents extends ReconcilerComponents
   readonly isOwnSite: (site: string) => boolean;
   /** Where this node's web page answers on the loopback interface. */
   readonly page: () => SharedAddress["page"];
-  readonly signedAddress: Pick<SignedAddress, "get">;
+  readonly store: Pick<AddressStore, "find" | "observe">;
   readonly interfaces: () => NodeJS.Dict<NetworkInterfaceInfo[]>;
   /** Called every few seconds while there is an address, and once when there is none. */
   readonly onPoll: () => void;
@@ -62,9 +62,8 @@ export class VirtualAddressReconciler implements Service {
   }
 
   async start(): Promise<void> {
-    await this.#read();
-    const records = this.#components.documents.mesh.collection(meshAddressesCollection);
-    this.#unsubscribe = records.observe(() => this.#reconciler.trigger());
+    this.#read();
+    this.#unsubscribe = this.#components.store.observe(() => this.#reconciler.trigger());
     this.#reconciler.trigger();
   }
 
@@ -100,7 +99,7 @@ export class VirtualAddressReconciler implements Service {
   }
 
   async #follow(): Promise<void> {
-    await this.#read();
+    this.#read();
     this.#components.onPoll();
     await this.#apply();
     await this.#publish();
@@ -108,14 +107,14 @@ export class VirtualAddressReconciler implements Service {
   }
 
   #isUnused(): boolean {
-    const record = this.#components.documents.mesh.collection(meshAddressesCollection).get(MESH);
+    const record = this.#components.store.find();
     const isUndone = this.#applied === JSON.stringify(null) && this.#problem === null;
     const isPublished = this.#components.documents.own.collection(addressNodesCollection).all().length > 0;
     return record === undefined && this.#address === null && isUndone && !isPublished;
   }
 
-  async #read(): Promise<void> {
-    const record = await this.#components.signedAddress.get(MESH);
+  #read(): void {
+    const record = this.#components.store.find()?.spec;
     this.#address = record?.address ?? null;
     this.#site = record?.site ?? "";
   }

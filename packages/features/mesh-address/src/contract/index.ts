@@ -1,4 +1,4 @@
-import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -19,44 +19,34 @@ export const meshAddressSchema = z.object({
 });
 export type MeshAddress = z.infer<typeof meshAddressSchema>;
 
-const http = { path: "/api/v2/mesh/address" } as const;
+const address = z
+  .ipv4("must be an address such as 192.168.1.50")
+  .describe("A free IPv4 address of your network");
 
-export const getMeshAddress = procedure({
-  name: "mesh-address.get",
-  summary: "Show the mesh's virtual IP address, and which node holds it",
-  input: z.strictObject({}),
-  output: meshAddressSchema,
-  right: { verb: "get", resource: "mesh" },
-  isRevised: true,
-  http: { method: "GET", ...http },
+export const virtualAddress = defineResource({
+  ...setting({ verb: "get", resource: "mesh" }, { verb: "update", resource: "mesh" }),
+  kind: "mesh-address",
+  noun: "virtual address",
+  path: "/api/v2/mesh/address",
+  page: "mesh",
+  spec: z.strictObject({ address }),
+  // With the site at which the address was found to be free, unless that is the default site.
+  stored: z.object({ address, site: z.string().max(63).optional() }),
+  shown: meshAddressSchema,
+  verbs: ["get", "set", "delete", "history", "undo"],
+  names: { delete: "mesh-address.remove" },
+  details: {
+    get: { summary: "Show the mesh's virtual IP address, and which node holds it" },
+    set: {
+      summary: "Give the mesh a virtual IP address that fails over between nodes",
+      description:
+        "Choose an unused local address that your router does not hand out. The nodes need keepalived. Requires a password login or " +
+        "an API token, because every node verifies who set the address.",
+    },
+  },
 });
-
-export const setMeshAddress = procedure({
-  name: "mesh-address.set",
-  summary: "Give the mesh a virtual IP address that fails over between nodes",
-  description:
-    "Choose an unused local address that your router does not hand out. The nodes need keepalived. Requires a password login or " +
-    "an API token, because every node verifies who set the address.",
-  input: z.strictObject({
-    address: z
-      .ipv4("must be an address such as 192.168.1.50")
-      .describe("A free IPv4 address of your network"),
-  }),
-  output: meshAddressSchema,
-  right: { verb: "update", resource: "mesh" },
-  changes: "configuration",
-  isRevised: true,
-  http: { method: "PUT", ...http },
-});
-
-export const removeMeshAddress = procedure({
-  name: "mesh-address.remove",
-  summary: "Remove the mesh's virtual IP address",
-  input: z.strictObject({}),
-  output: z.null(),
-  right: { verb: "update", resource: "mesh" },
-  changes: "configuration",
-  effect: "write",
-  isRevised: true,
-  http: { method: "DELETE", ...http },
-});
+export const {
+  get: getMeshAddress,
+  set: setMeshAddress,
+  delete: removeMeshAddress,
+} = virtualAddress.procedures;

@@ -1,9 +1,9 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { withResources } from "@pi-controller/feature/resources";
 import type { StepContext } from "@pi-controller/operations";
 import { type CallContext, implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { protectionsBackupPart } from "./backup-part.ts";
 import {
   listPower,
   type NodePower,
@@ -11,8 +11,10 @@ import {
   type PowerAction,
   type PowerState,
   planPower,
+  protectNode,
   restartNodes,
   shutDownNodes,
+  unprotectNode,
 } from "./contract/index.ts";
 import { powerIncidentOf } from "./incidents.ts";
 import { implementInspect } from "./inspect.ts";
@@ -21,7 +23,7 @@ import { type manifest, RULE_ORDER_METHOD } from "./manifest.ts";
 import { createPlan, type Plan, toOperation } from "./plan.ts";
 import type { PowerPorts, RuleOrder } from "./ports.ts";
 import { downtimeCollection, powerState } from "./power-state.ts";
-import { createProtections, protectedNodes, protectionProcedures } from "./protections.ts";
+import { createProtections, protectedNodes } from "./protections.ts";
 import { powerActions } from "./root/index.ts";
 import type { RuleTarget } from "./rules/target.ts";
 import { powerSteps, restartInStep, type StepComponents } from "./steps.ts";
@@ -68,8 +70,8 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     return powerState(downtime(node), nodes.isAlive(node), now());
   }
 
-  async function list(): Promise<NodePower[]> {
-    const reasons = await protectedNodes(protections);
+  function list(): NodePower[] {
+    const reasons = protectedNodes(protections);
     return roster.all().map(({ id, name }) => {
       const reason = reasons.get(id);
       const protection = reason === undefined ? null : { reason };
@@ -78,7 +80,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
   }
 
   async function plan(action: PowerAction, selection: NodeSelection, call: CallContext): Promise<Plan> {
-    const survey = await surveyNodes({ ...context, protections }, selection, call);
+    const survey = await surveyNodes({ ...context, reasons: protectedNodes(protections) }, selection, call);
     const planned = createPlan({ ...survey, action, clusters, self: nodes.self });
     const devices = await ports.deviceRemarks(
       survey.ready.map(({ id }) => id),
@@ -98,7 +100,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
   async function loadTarget(): Promise<RuleTarget> {
     const { rules } = ports;
     if (rules === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no rules");
-    const isProtected = async () => (await protectedNodes(protections)).has(nodes.self);
+    const isProtected = async () => protectedNodes(protections).has(nodes.self);
     target ??= import("./rules/target.ts").then(
       ({ RuleTarget }) =>
         new RuleTarget({ ...context, isProtected, machine, rules, shutdownBlocker: root.shutdownBlocker }),
@@ -111,21 +113,21 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     ),
   );
 
-  return {
+  return withResources([protections], {
     procedures: [
-      implement(listPower, async () => ({ items: await list() })),
+      implement(listPower, () => ({ items: list() })),
       implement(planPower, (input, call) => plan(input.action, input, call)),
       implement(restartNodes, start("restart")),
       implement(shutDownNodes, start("shutdown")),
-      ...protectionProcedures({ ...context, protections }),
+      implement(protectNode, ({ node, reason }, call) =>
+        protections.save({ node: roster.get(node).value.id, reason }, call),
+      ),
+      implement(unprotectNode, ({ node }, call) => protections.edit(node, () => undefined, call)),
       implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],
     actions: powerSteps(stepComponents),
     problems: { incidentOf: (event) => powerIncidentOf(event, nodes) },
-    services: [machine, protections, orders],
-    signedRecords: [protections],
-    conflicts: () => protections.conflicts(),
-    backupParts: [protectionsBackupPart(protections, nodes)],
+    services: [machine, orders],
     activityOf(node) {
       const state = stateOf(node);
       return state === "restarting" || state === "shutting down" ? state : undefined;
@@ -137,6 +139,6 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       const { runOrder } = await import("./rules/run-order.ts");
       return runOrder({ ...context, stateOf, target: await loadTarget() }, order);
     },
-    protectedNodes: () => protectedNodes(protections),
-  };
+    protectedNodes: async () => protectedNodes(protections),
+  } satisfies PowerFeature);
 }

@@ -1,12 +1,12 @@
 import { successorsAmong } from "@pi-controller/feature/backup";
 import { TestMesh } from "@pi-controller/feature/testing";
-import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
-import { listPower, planPower, protectNode, unprotectNode } from "./contract/index.ts";
+import * as z from "zod";
+import { listPower, planPower, powerProtections, protectNode, unprotectNode } from "./contract/index.ts";
 import { powerFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
 import type { PowerPorts } from "./ports.ts";
-import { protectionsCollection } from "./protections.ts";
 
 const ports: PowerPorts = {
   pins: { countReserved: () => 0, pause: async () => undefined, resume: () => undefined },
@@ -36,20 +36,23 @@ type Mesh = Awaited<ReturnType<typeof startMesh>>;
 
 const shutDownAll = { action: "shutdown", all: true } as const;
 
-describeResourceContract("a protection", async () => {
-  const mesh = await startMesh("a", "b", "c");
-  const node = mesh.node("c").id;
+describeKind(powerProtections, async () => {
+  const mesh = await startMesh("a", "b");
+  const because = (reason: string) => ({ node: mesh.node("b").id, reason });
+  return { mesh, specs: [because("one"), because("two"), because("three")] };
+});
+
+describeFormer(powerProtections, async () => {
+  const mesh = await startMesh("a", "b");
+  const spec = { node: mesh.node("b").id, reason: "heating" };
   return {
     mesh,
-    save: (at, variant) =>
-      variant === undefined
-        ? mesh.call(unprotectNode, { node }, { at })
-        : mesh.call(protectNode, { node, reason: `${variant}` }, { at }),
-    async read(at) {
-      const reason = (await mesh.peer(at).features.power.protectedNodes()).get(node);
-      return reason === undefined ? undefined : (Number(reason) as Variant);
-    },
-    conflicts: async (at) => (await mesh.peer(at).features.power.conflicts?.()) ?? [],
+    key: spec.node,
+    record: spec,
+    signed: `{"kind":"power protection","node":"${spec.node}","reason":"heating"}`,
+    forged: { reason: "none" },
+    spec,
+    backup: [{ ...spec, name: "b" }],
   };
 });
 
@@ -73,6 +76,7 @@ describe("a protection", () => {
     await mesh.call(protectNode, { node: mesh.node("boiler").id, reason: "heating" }, { user: "bob" });
     mesh.users.removeAsStolen("bob");
     await mesh.add("new");
+    await mesh.clock.advance(1_000);
 
     const plan = await mesh.call(planPower, shutDownAll, { at: "new" });
     expect(plan.skipped).toMatchObject([{ name: "boiler", reason: "protected (heating)" }]);
@@ -81,8 +85,11 @@ describe("a protection", () => {
   it("holds even if its signature was never valid", async () => {
     const mesh = await startMesh("a", "boiler");
     const node = mesh.node("boiler").id;
-    const records = mesh.node("a").documents.mesh.collection(protectionsCollection);
+    const records = mesh
+      .node("a")
+      .documents.mesh.collection({ name: "power-protections", schema: z.looseObject({}) });
     await records.put(node, { node, reason: "heating", signature: "unknown" });
+    await mesh.clock.advance(1_000);
 
     const plan = await mesh.call(planPower, shutDownAll);
     expect(plan.skipped).toMatchObject([{ name: "boiler", reason: "protected (heating)" }]);
@@ -93,6 +100,7 @@ describe("a protection", () => {
     const node = mesh.node("boiler").id;
     await mesh.call(protectNode, { node }, { at: "a" });
     await mesh.call(unprotectNode, { node }, { at: "boiler" });
+    await mesh.clock.advance(1_000);
 
     expect((await mesh.call(planPower, shutDownAll, { at: "a" })).skipped).toEqual([]);
   });
@@ -109,11 +117,12 @@ describe("the backup part", () => {
     expect(await backupPartOf(await startMesh("a")).save()).toBeUndefined();
   });
 
-  it("restores missing protections as the user, also for a node that was set up again", async () => {
+  it("restores missing protections, also for a node that was set up again", async () => {
     const mesh = await startMesh("a", "b", "c");
     for (const { id } of mesh.nodes) await mesh.call(protectNode, { node: id, reason: "important" });
     const part = backupPartOf(mesh);
     const saved = await part.save();
+    await mesh.call(unprotectNode, { node: mesh.node("c").id });
     await mesh.remove("b");
     await mesh.remove("c");
     await mesh.add({ name: "b", id: "node-id-new-b" });
@@ -133,8 +142,6 @@ describe("the backup part", () => {
 
     const { items } = await mesh.call(listPower, {});
     expect(items.find(({ id }) => id === "node-id-new-b")?.protection).toEqual({ reason: "important" });
-    const records = mesh.node("a").documents.mesh.collection(protectionsCollection);
-    expect(records.get("node-id-new-b")?.signature).toMatch(/^bob\//);
   });
 
   it("leaves no protection of a replaced node behind", async () => {
@@ -151,8 +158,7 @@ describe("the backup part", () => {
       occasion: "replacement",
     });
     for (const each of comparison?.differences ?? []) if ("apply" in each) await mesh.run(each.apply());
-    const records = mesh.node("a").documents.mesh.collection(protectionsCollection);
-    expect(records.all()).toMatchObject([{ node: successor, reason: "important" }]);
+    expect([...(await mesh.peer("a").features.power.protectedNodes())]).toEqual([[successor, "important"]]);
   });
 });
 

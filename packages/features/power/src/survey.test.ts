@@ -26,12 +26,7 @@ const components: SurveyComponents = {
   },
   nodes: { all: () => names.filter((name) => name !== "no-peer"), isAlive: (node) => node !== "offline" },
   operations: { list: () => ({ items: [upgrade], total: 1, nextCursor: null }) },
-  protections: {
-    read: async () => ({
-      inEffect: [{ node: "protected", reason: "runs the heating", signature: "" }],
-      ignored: [],
-    }),
-  },
+  reasons: new Map([["protected", "runs the heating"]]),
   calls: {
     call: vi.fn().mockImplementation(async (_procedure, { node }: { node: string }) => {
       if (node === "silent") throw new MeshError("DEADLINE_EXCEEDED", "Timed out");

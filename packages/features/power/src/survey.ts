@@ -3,13 +3,13 @@ import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { type NodeSelection, POWER_SUBJECT } from "./contract/index.ts";
 import { inspectNode } from "./inspect.ts";
-import { type Protections, protectedNodes } from "./protections.ts";
 
 export interface SurveyComponents extends Pick<FeatureContext, "calls"> {
   readonly roster: Pick<FeatureContext["roster"], "list">;
   readonly nodes: Pick<FeatureContext["nodes"], "all" | "isAlive">;
   readonly operations: Pick<FeatureContext["operations"], "list">;
-  readonly protections: Pick<Protections, "read">;
+  /** Why each protected node is protected. */
+  readonly reasons: ReadonlyMap<NodeId, string>;
 }
 
 interface NamedNode {
@@ -44,9 +44,8 @@ export async function surveyNodes(
   selection: NodeSelection,
   call: CallContext,
 ): Promise<Survey> {
-  const { nodes, operations, protections } = components;
+  const { nodes, operations, reasons } = components;
   const selected = selectNodes(components, selection);
-  const reasons = await protectedNodes(protections);
   const busyNodes = findBusyNodes(operations);
   const reasonToSkip = (id: NodeId): string | undefined => {
     const protection = reasons.get(id);

@@ -5,6 +5,7 @@ import {
   type PowerAction,
   type PowerPlan,
   planPower,
+  powerProtections,
   powerStateLabels,
   protectNode,
   restartNodes,
@@ -34,6 +35,8 @@ export const cli: FeatureCli = {
     command(restartNodes, { positional: ["nodes"], example: "-l room=garden", plan: showPlan("restart") }),
     command(shutDownNodes, { positional: ["nodes"], example: "--all", plan: showPlan("shutdown") }),
     command(protectNode, { example: "boiler --reason 'runs the heating'" }),
+    command(powerProtections.procedures.history, { name: "power protection-history" }),
+    command(powerProtections.procedures.undo, { name: "power undo-protection" }),
   ],
 };
 

@@ -1,5 +1,6 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { membershipStateLabels, nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -21,8 +22,6 @@ export const powerStateLabels: Readonly<Record<PowerState, string>> = {
   off: membershipStateLabels.left,
   offline: membershipStateLabels.dead,
 };
-
-export const protectionReasonSchema = z.string().trim().max(200);
 
 export const nodePowerSchema = z.object({
   id: nodeIdSchema,
@@ -119,26 +118,35 @@ export const shutDownNodes = procedure({
   http: { method: "POST", path: `${path}/shutdown`, status: 202 },
 });
 
-export const getProtection = procedure({
-  name: "power.protection",
-  summary: "Show why a node is protected from restarts and shutdowns",
-  input: z.strictObject({ node: nodeIdSchema.describe("The protected node") }),
-  output: z.object({ node: nodeIdSchema, reason: protectionReasonSchema }),
-  right: { verb: "list", resource: "power" },
-  errors: ["NOT_FOUND"],
-  isRevised: true,
-  http: { method: "GET", path: `${path}/protections/{node}` },
+const mayList = { verb: "list", resource: "power" } as const;
+const mayProtect = { verb: "update", resource: "power" } as const;
+
+export const powerProtections = defineResource({
+  kind: "power-protections",
+  noun: "power protection",
+  limit: 2_000,
+  path: `${path}/protections`,
+  page: "power",
+  spec: z.strictObject({
+    node: nodeIdSchema.describe("The protected node"),
+    reason: z.string().trim().max(200).default("").describe("Shown in every plan that skips the node"),
+  }),
+  key: ["node"],
+  rights: { list: mayList, get: mayList, save: mayProtect, delete: mayProtect },
+  verbs: ["get", "history", "undo"],
+  names: { get: "power.protection" },
+  details: { get: { summary: "Show why a node is protected from restarts and shutdowns" } },
+  mapNodes: (protection, replace) => ({ ...protection, node: replace(protection.node) }),
 });
+
+export const getProtection = powerProtections.procedures.get;
 
 export const protectNode = procedure({
   name: "power.protect",
   summary: "Protect a node, so that restarts and shutdowns skip it",
-  input: z.strictObject({
-    node: nodeIdSchema.describe("The node to protect"),
-    reason: protectionReasonSchema.default("").describe("Shown in every plan that skips the node"),
-  }),
+  input: powerProtections.spec,
   output: z.null(),
-  right: { verb: "update", resource: "power" },
+  right: mayProtect,
   changes: "configuration",
   errors: ["NOT_FOUND"],
   isRevised: true,
@@ -148,10 +156,10 @@ export const protectNode = procedure({
 export const unprotectNode = procedure({
   name: "power.unprotect",
   summary: "Let restarts and shutdowns include a node again",
-  input: z.strictObject({ node: nodeIdSchema.describe("The protected node") }),
+  input: getProtection.input,
   output: z.null(),
   isRevised: true,
-  right: { verb: "update", resource: "power" },
+  right: mayProtect,
   changes: "configuration",
   http: { method: "DELETE", path: `${path}/protections/{node}` },
 });

@@ -10,6 +10,7 @@ import { zonedTimeText } from "@pi-controller/runtime/time-zone";
 import {
   checkDebianUpdates,
   countText,
+  debianUpdateWindow,
   describeWindow,
   getDebianUpdates,
   listDebianUpdates,
@@ -102,6 +103,8 @@ export const debianCommands: readonly CommandEntry[] = [
     text: async (window) => `${plainText(windowText(window))}\n`,
   }),
   command(unscheduleDebianUpdates, { emptyText: "There is no weekly window now" }),
+  command(debianUpdateWindow.procedures.history, { name: "updates debian schedule-history" }),
+  command(debianUpdateWindow.procedures.undo, { name: "updates debian undo-schedule" }),
 ];
 
 /** Why a node's check failed, if it did. Nodes that the mesh cannot update, such as containers, do not count as failures. */

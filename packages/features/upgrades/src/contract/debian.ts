@@ -1,5 +1,6 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import {
   nodeIdSchema,
   orEndOfDay,
@@ -218,18 +219,21 @@ export const scheduleDebianUpdates = procedure({
   http: { method: "PUT", path: `${path}/window` },
 });
 
-export const unscheduleDebianUpdates = procedure({
-  name: "debian-updates.unschedule",
-  summary: "Remove the weekly window for Debian's updates",
-  description: "An operation that it has started goes on until you cancel it.",
-  input: z.strictObject({}),
-  output: z.null(),
-  right: MAY_UPDATE,
-  changes: "configuration",
-  effect: "write",
-  isRevised: true,
-  http: { method: "DELETE", path: `${path}/window` },
+export const debianUpdateWindow = defineResource({
+  ...setting(mayList, MAY_UPDATE),
+  kind: "debian-update-window",
+  noun: "window for Debian's updates",
+  path: `${path}/window`,
+  page: "updates",
+  spec: updateWindowSchema.extend({
+    followsZone: z.boolean().optional().describe("Whether it moves with the mesh's time zone"),
+  }),
+  needsPassword: true,
+  verbs: ["delete", "history", "undo"],
+  names: { delete: "debian-updates.unschedule" },
+  details: { delete: { description: "An operation that it has started goes on until you cancel it." } },
 });
+export const unscheduleDebianUpdates = debianUpdateWindow.procedures.delete;
 
 /** Nobody sees the plan of a window's operation, which would name the devices. */
 export const UNATTENDED_RESTART_WARNING =

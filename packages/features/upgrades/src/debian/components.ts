@@ -5,8 +5,8 @@ import type { DeviceRemarksPort } from "../device-remarks.ts";
 import type { HoldWatchComponents } from "../hold-watch.ts";
 import type { manifest } from "../manifest.ts";
 import type { UpgradeClient } from "../root/index.ts";
-import type { Windows } from "./records.ts";
 import type { debianActions } from "./root/index.ts";
+import type { Windows } from "./window/windows.ts";
 
 /** A step whose place in the plan is not decided yet. */
 export type Step = Omit<PlannedStep, "after">;

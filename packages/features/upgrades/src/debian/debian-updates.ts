@@ -1,7 +1,5 @@
-import { canonicalJson } from "@pi-controller/document";
-import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import type { OperationPlan, OperationView } from "@pi-controller/operations";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { isTimeZone, type Service, startAll, stopAll, timeZoneOrUtc } from "@pi-controller/runtime";
 import {
   fieldError,
@@ -13,7 +11,6 @@ import {
 import type * as z from "zod";
 import {
   beginDebianCheck,
-  MAY_UPDATE,
   type NodeUpdatesView,
   type scheduleDebianUpdates,
   type UpdateSelection,
@@ -26,7 +23,7 @@ import { windowView } from "./list-updates.ts";
 import { LocalUpdates } from "./local-updates.ts";
 import { nodeUpdates } from "./node-updates.ts";
 import { updatePlan } from "./plan-updates.ts";
-import { type InstallInput, settingsOf, UPDATE_ACTIONS, WINDOW_KEY } from "./records.ts";
+import { type InstallInput, UPDATE_ACTIONS } from "./records.ts";
 import { UpdateSteps } from "./update-steps.ts";
 import { type Wanted, WindowKeeper } from "./window/window-keeper.ts";
 
@@ -100,12 +97,7 @@ export class DebianUpdates implements Service {
     return this.#components.operations.preview({ ...plan, remarks }, call);
   }
 
-  /**
-   * Signs the window as the caller.
-   *
-   * @param mustMatch whether to refuse labels that no node has, which in a new window are probably mistyped
-   * @throws MeshError INVALID_ARGUMENT for an unknown time zone or invalid labels
-   */
+  /** @throws MeshError INVALID_ARGUMENT for an unknown time zone, or labels that no node has, which are probably mistyped */
   async schedule(
     {
       batchSize,
@@ -115,12 +107,11 @@ export class DebianUpdates implements Service {
       ...wanted
     }: Omit<z.output<typeof scheduleDebianUpdates.input>, "password">,
     call: CallContext,
-    { mustMatch = false } = {},
   ): Promise<UpdateWindowView> {
     const { now, timeZone: meshZone, windows } = this.#components;
     const timeZone = typed === undefined ? timeZoneOrUtc(meshZone()) : standardTimeZone(typed);
     if (!isTimeZone(timeZone)) throw fieldError("Invalid window: timeZone", "timeZone", TIME_ZONE_FORM);
-    if (nodeUpdates(this.#components, { labels }).length === 0 && mustMatch)
+    if (nodeUpdates(this.#components, { labels }).length === 0)
       throw fieldError("Invalid window: labels", "labels", "must match at least one node");
     const isBatched = batchSize !== undefined && batchSize > 1;
     const settings = {
@@ -130,43 +121,16 @@ export class DebianUpdates implements Service {
       ...(maxFailures > 0 && { maxFailures }),
       timeZone,
     };
-    const current = await windows.get(WINDOW_KEY);
-    // A new `setAt` would close the window if it is open.
-    const isUnchanged =
-      current !== undefined && canonicalJson(settingsOf(current)) === canonicalJson(settings);
-    const window = { ...settings, setAt: isUnchanged ? current.setAt : new Date(now()).toISOString() };
-    await windows.put(window, call);
-    // A window that names no zone never keeps that of the one it replaces.
-    await this.#zones.record(
-      WINDOW_KEY,
-      typed === undefined ? {} : { named: timeZone, before: current?.timeZone },
+    await windows.edit(
+      windows.kind.kind,
+      // Clients send back the zone that they have read, which is not a choice.
+      (before) => ({
+        ...settings,
+        followsZone: typed === undefined || (before?.followsZone === true && before.timeZone === timeZone),
+      }),
+      call,
     );
-    return windowView(window, true, now());
-  }
-
-  /** Signs the caller's window again with the mesh's new zone, unless it names a zone. */
-  async followTimeZone(to: string, call: CallContext): Promise<void> {
-    const { evidence, windows } = this.#components;
-    const { inEffect } = await windows.read();
-    const own = inEffect.filter(
-      ({ signature }) => evidence.recallIntent(signature).userId === call.requester.userId,
-    );
-    const schedules = own.map(({ at, batchSize, days, hours, labels, maxFailures, restart, timeZone }) => ({
-      name: WINDOW_KEY,
-      timeZone,
-      move: () => {
-        demand(call.requester, MAY_UPDATE);
-        return this.schedule(
-          { at, batchSize, days, hours, labels, maxFailures, restart, timeZone: to },
-          call,
-        );
-      },
-    }));
-    await this.#zones.move(schedules, to);
-  }
-
-  get #zones(): ZoneFollowers {
-    return new ZoneFollowers(this.#components, "update-window");
+    return windowView(settings, true, now());
   }
 
   async #checkOn(node: NodeUpdatesView, call: CallContext): Promise<NodeUpdatesView> {

@@ -1,37 +1,26 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
+import { withResources } from "@pi-controller/feature/resources";
 import { oneOf, type StepAction, stepAction } from "@pi-controller/operations";
-import { implement } from "@pi-controller/procedures";
-import { backgroundService, type Service, timeZoneOrUtc } from "@pi-controller/runtime";
+import { type CallContext, implement } from "@pi-controller/procedures";
+import { backgroundService, type Service } from "@pi-controller/runtime";
 import * as z from "zod";
 import {
   beginDebianCheck,
   checkDebianUpdates,
-  describeWindow,
   getDebianUpdates,
   listDebianUpdates,
   MAY_UPDATE,
   planDebianUpdates,
   scheduleDebianUpdates,
   startDebianUpdates,
-  unscheduleDebianUpdates,
-  updateWindowSchema,
 } from "../contract/debian.ts";
 import type { manifest } from "../manifest.ts";
 import { upgradeActions } from "../root/index.ts";
-import { settingBackupPart } from "../setting-backup-part.ts";
 import type { DebianComponents, DebianUpdatesPorts } from "./components.ts";
 import type { DebianUpdates } from "./debian-updates.ts";
-import {
-  createWindows,
-  installInputSchema,
-  nodeUpdatesCollection,
-  restoreWindow,
-  UPDATE_ACTIONS,
-  UPDATE_KIND,
-  WINDOW_KEY,
-} from "./records.ts";
+import { installInputSchema, nodeUpdatesCollection, UPDATE_ACTIONS, UPDATE_KIND } from "./records.ts";
+import { createWindows, followTimeZone } from "./window/windows.ts";
 
 /** Installs Debian's updates in place, now or in a weekly window. Its code is loaded on first use. */
 export function debianUpdatesFeature(
@@ -58,10 +47,10 @@ export function debianUpdatesFeature(
       ),
     );
   });
-  return {
+  return withResources([windows], {
     procedures: [
       implement(listDebianUpdates, (_, { tell }) => {
-        tell?.({ revision: windows.revisionOf(WINDOW_KEY) });
+        tell?.({ revision: windows.revisionOf() });
         return list();
       }),
       implement(getDebianUpdates, () => components.root.packageReport()),
@@ -74,18 +63,13 @@ export function debianUpdatesFeature(
       }),
       implement(scheduleDebianUpdates, async ({ password, ...window }, call) => {
         await context.confirm(password, call);
-        return (await load()).schedule(window, call, { mustMatch: true });
-      }),
-      implement(restoreWindow, async ({ password, ...window }, call) => {
-        await context.confirm(password, call);
         return (await load()).schedule(window, call);
       }),
-      implement(unscheduleDebianUpdates, (_, call) => windows.delete(WINDOW_KEY, call)),
     ],
     actions: updateActions(load),
     // After a restart, other nodes ask for the next step as soon as the network runs.
     storageServices: [scheduleCheck, updates],
-    services: [starter(components, load), windows],
+    services: [starter(components, load)],
     problems: {
       async onRequest() {
         const { debianProblems } = await import("../problems.ts");
@@ -93,43 +77,7 @@ export function debianUpdatesFeature(
         return debianProblems(await list(), await skippedNodes(components));
       },
     },
-    async followTimeZone(timeZone, call) {
-      if ((await windows.read()).inEffect.length > 0) await (await load()).followTimeZone(timeZone, call);
-    },
-    signedRecords: [windows],
-    conflicts: () => windows.conflicts(),
-    backupParts: [backupPart(components)],
-  };
-}
-
-const savedWindowSchema = updateWindowSchema.extend({
-  /** Set if it follows the mesh's time zone. */
-  followsZone: z.boolean().optional(),
-});
-type SavedWindow = z.infer<typeof savedWindowSchema>;
-
-function backupPart(components: DebianComponents): BackupPart<SavedWindow> {
-  return settingBackupPart<SavedWindow>({
-    name: "debian-updates",
-    description: "The weekly window for Debian's updates",
-    objectName: "window",
-    schema: savedWindowSchema,
-    async save() {
-      // Parsing drops the signature.
-      const window = updateWindowSchema.optional().parse(await components.windows.get(WINDOW_KEY));
-      if (window === undefined) return undefined;
-      const { ZoneFollowers } = await import("@pi-controller/feature/zone-followers");
-      const zones = new ZoneFollowers(components, "update-window");
-      return zones.isInStep(WINDOW_KEY, window.timeZone) ? { ...window, followsZone: true } : window;
-    },
-    // The same times in the same zone are the same window, whether or not it follows the mesh's zone.
-    comparable: (window) => updateWindowSchema.parse(window),
-    describe: describeWindow,
-    apply({ followsZone, timeZone, ...window }, { calls, context }) {
-      // Naming a zone would fix the window to it.
-      const follows = followsZone === true && timeZone === timeZoneOrUtc(components.timeZone());
-      return calls.call(restoreWindow, follows ? window : { ...window, timeZone }, context);
-    },
+    followTimeZone: (timeZone: string, call: CallContext) => followTimeZone(components, timeZone, call),
   });
 }
 
@@ -174,6 +122,8 @@ function starter(components: DebianComponents, load: () => Promise<unknown>): Se
       records
         .put(nodes.self, { node: nodes.self, hasRoot: hasRoot(), summary: null, endedTask: null })
         .catch(warn);
-    subscriptions.add(windows.observe(() => void load().catch(warn)));
+    const loadIfScheduled = () => void (windows.find() && load().catch(warn));
+    subscriptions.add(windows.observe(loadIfScheduled));
+    loadIfScheduled();
   });
 }

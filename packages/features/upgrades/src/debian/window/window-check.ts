@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import type { PlannedStep, ScheduledOperation } from "@pi-controller/operations";
-import { MAY_UPDATE } from "../../contract/debian.ts";
+import { parseJson } from "@pi-controller/schema";
+import { MAY_UPDATE, type UpdateWindow } from "../../contract/debian.ts";
 import type { DebianComponents } from "../components.ts";
 import { UPDATE_SUBJECT } from "../plan-updates.ts";
-import { type InstallInput, type SignedWindow, signedWindowSchema, UPDATE_ACTIONS } from "../records.ts";
+import { type InstallInput, UPDATE_ACTIONS } from "../records.ts";
 import { type Opening, openingAt } from "./window-times.ts";
 
 /** What the installations of one opening have to keep to. */
-export function limitsOf({ labels }: SignedWindow, { closesMs }: Opening): InstallInput["window"] {
+export function limitsOf({ labels }: UpdateWindow, { closesMs }: Opening): InstallInput["window"] {
   return { closesAt: new Date(closesMs).toISOString(), labels: labels ?? null };
 }
 
@@ -21,10 +22,11 @@ export async function objectionToScheduled(
   { clusters, windows }: Pick<DebianComponents, "clusters" | "windows">,
   { createdAt, plan, schedule }: ScheduledOperation,
 ): Promise<string | undefined> {
-  const window = parseWindow(schedule);
-  if (window === undefined || (await windows.problemOf(window)) !== undefined)
+  const edit = windows.log.decode(parseJson(schedule));
+  const window = edit && windows.specWith(edit);
+  if (!edit || window === undefined || (await windows.log.problemOf(edit)) !== undefined)
     return "The window for updates has no valid signature";
-  const opening = openingAt(window, Date.parse(createdAt));
+  const opening = openingAt({ ...window, setAt: edit.changedAt }, Date.parse(createdAt));
   if (opening === undefined) return "The window for updates was closed when the operation started";
   const isAllowed = ({ action, input }: PlannedStep) => {
     if (action === UPDATE_ACTIONS.restart) return window.restart;
@@ -37,12 +39,4 @@ export async function objectionToScheduled(
   return isOurs && plan.steps.every(isAllowed)
     ? undefined
     : "The window for updates does not allow this plan";
-}
-
-function parseWindow(text: string): SignedWindow | undefined {
-  try {
-    return signedWindowSchema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
 }

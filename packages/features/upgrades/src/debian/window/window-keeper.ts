@@ -11,9 +11,10 @@ import type { UpdateSelection } from "../../contract/debian.ts";
 import type { DebianComponents } from "../components.ts";
 import { hasLabels, nodeUpdates } from "../node-updates.ts";
 import { MAX_UPDATE_TURNS, UPDATE_SUBJECT } from "../plan-updates.ts";
-import { type InstallInput, type SignedWindow, UPDATE_KIND, WINDOW_KEY } from "../records.ts";
+import { type InstallInput, UPDATE_KIND } from "../records.ts";
 import { limitsOf } from "./window-check.ts";
 import { nextCheckMs, nextOpeningMs, type Opening, openingAt } from "./window-times.ts";
+import { type SignedWindow, windowInEffect } from "./windows.ts";
 
 export interface Wanted extends UpdateSelection, Pick<InstallInput, "restart"> {
   readonly batchSize?: number | undefined;
@@ -72,8 +73,8 @@ export class WindowKeeper implements Service {
 
   async start(): Promise<void> {
     const { caughtUp, clock, trust, windows } = this.#components;
-    this.#subscriptions.add(windows.observe(() => this.#reconciler.trigger()));
-    this.#subscriptions.add(trust.clock.observe(() => this.#reconciler.trigger()));
+    for (const source of [windows, trust, trust.clock])
+      this.#subscriptions.add(source.observe(() => this.#reconciler.trigger()));
     // The window may have been removed while this node was off.
     void caughtUp.then(() => {
       this.#settledMs = clock.monotonic() + SETTLE_MS;
@@ -90,7 +91,7 @@ export class WindowKeeper implements Service {
 
   async #look(): Promise<void> {
     const { clock, hasRoot, nodes, now, trust, windows } = this.#components;
-    const window = trust.clock.isKnown() ? await windows.get(WINDOW_KEY) : undefined;
+    const window = trust.clock.isKnown() ? await windowInEffect(windows) : undefined;
     const [lookedMs, nowMs] = [this.#lookedMs, now()];
     this.#lookedMs = window && nowMs;
     if (window === undefined) return this.#timer.cancel();
@@ -155,7 +156,7 @@ export class WindowKeeper implements Service {
         limitsOf(window, opening),
         opening.opensMs,
       );
-      await operations.startScheduled(plan, { by: STARTED_BY, schedule: JSON.stringify(window) });
+      await operations.startScheduled(plan, { by: STARTED_BY, schedule: JSON.stringify(window.record) });
     } catch (error) {
       // There is nothing to do, or another upgrade is running. Either may change while the window is open.
       if (!(error instanceof MeshError && ["FAILED_PRECONDITION", "ABORTED"].includes(error.code)))

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import type { SignedWindow } from "../records.ts";
 import { nextCheckMs, nextOpeningMs, openingAt } from "./window-times.ts";
+import type { SignedWindow } from "./windows.ts";
 
-const window: Omit<SignedWindow, "signature"> = {
+const window: Omit<SignedWindow, "record"> = {
   days: ["sun"],
   at: "02:30",
   hours: 4,

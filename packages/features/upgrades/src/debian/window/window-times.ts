@@ -2,7 +2,7 @@
 import { instantOf, timeZoneOrUtc, utcOffsetMs } from "@pi-controller/runtime";
 import { DAY_MS, HOUR_MS, parseTimeOfDay } from "@pi-controller/schema";
 import { windowDays } from "../../contract/debian.ts";
-import type { SignedWindow } from "../records.ts";
+import type { SignedWindow } from "./windows.ts";
 
 type Times = Pick<SignedWindow, "at" | "days" | "timeZone">;
 

@@ -1,4 +1,4 @@
-import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import { ForgedEdits, TEST_PASSWORD } from "@pi-controller/feature/testing";
 import type { OperationPlan } from "@pi-controller/operations";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -13,7 +13,7 @@ import { manifest } from "../../manifest.ts";
 import { NodeSystems } from "../../systems/node-systems.ts";
 import { saveBackupPart } from "../../testing/backup-part.ts";
 import { MAX_UPDATE_TURNS, UPDATE_SUBJECT } from "../plan-updates.ts";
-import { UPDATE_ACTIONS, UPDATE_KIND, WINDOW_KEY, windowCollection } from "../records.ts";
+import { UPDATE_ACTIONS, UPDATE_KIND } from "../records.ts";
 import { startUpdateMesh } from "../testing/update-mesh.ts";
 
 type Wanted = Partial<z.input<typeof scheduleDebianUpdates.input>>;
@@ -284,7 +284,7 @@ describe("a weekly window", () => {
     expect(await restore()).toEqual([]);
     await mesh.call(unscheduleDebianUpdates, {});
     await expect(restore()).rejects.toThrow("password");
-    expect(await restore(TEST_PASSWORD)).toEqual(["window"]);
+    expect(await restore(TEST_PASSWORD)).toEqual(["debian-update-window"]);
     expect((await list()).window).toEqual(window);
   });
 
@@ -347,7 +347,8 @@ describe("a node refuses a scheduled operation", () => {
     const { changes, endOf, machine, mesh, operations, pass } = await withWindow(["a"]);
     machine("a").pending = [];
     await pass(minutes);
-    const window = mesh.node("a").documents.mesh.collection(windowCollection).get(WINDOW_KEY);
+    const edits = new ForgedEdits(mesh.node("a"), "debian-update-window");
+    const window = edits.all()[0] ?? expect.unreachable();
     const plan: OperationPlan = {
       kind,
       title: "Update",
@@ -357,7 +358,9 @@ describe("a node refuses a scheduled operation", () => {
       access: MAY_UPDATE,
       onFailure: "keep",
     };
-    const schedule = JSON.stringify({ ...window, ...change });
+    const schedule = JSON.stringify(
+      edits.altered(window, { content: { ...window.content, ...change } }).record,
+    );
     const operation = await mesh.run(operations().startScheduled(plan, { by: "a test", schedule }));
     expect((await endOf(operation)).problem?.message).toContain(expected);
     expect(changes()).toEqual([]);

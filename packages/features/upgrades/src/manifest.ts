@@ -22,15 +22,4 @@ export const manifest = defineManifest({
       eventText.warning(`could not check for updates: ${problem}`),
     ),
   },
-  stateFiles: {
-    /** The setting that this node has accepted, encrypted. */
-    updateSetting: {
-      name: "update-setting",
-      backup: { part: "updates" },
-      ifLost: "the setting for updates is fetched from the mesh again",
-      whenFull: "refuse",
-      isSealed: true,
-    },
-  },
-  vaultSubject: "update setting",
 });

@@ -1,6 +1,7 @@
 import { packageVersionSchema } from "@pi-controller/hosts/contract";
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import { nodeIdSchema, passwordSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { rolloutFields } from "./rollout.ts";
@@ -9,7 +10,7 @@ import { rolloutFields } from "./rollout.ts";
 export const CHECK_TIMEOUT_MS = 90_000;
 
 /** It is stored in the mesh document, so it must not contain a password. */
-export const releaseAddressSchema = z
+const releaseAddressSchema = z
   .string()
   .max(500)
   .refine(
@@ -17,7 +18,7 @@ export const releaseAddressSchema = z
     "must be the http:// or https:// address of a release folder, without a user, password or query",
   );
 
-export const releaseKeySchema = z
+const releaseKeySchema = z
   .string()
   .max(8_192)
   .refine(
@@ -75,50 +76,34 @@ const wanted = {
   ...rolloutFields,
 };
 
-export const getUpdates = procedure({
-  name: "updates.get",
-  summary: "Show whether there is a new release of Pi-Controller, and what is new",
-  input: z.strictObject({}),
-  output: updateStatusSchema,
-  right: { verb: "list", resource: "upgrades" },
-  effect: "read",
-  isRevised: true,
-  http: { method: "GET", path },
-});
-
-export const enableUpdates = procedure({
-  name: "updates.enable",
-  summary: "Check for a new release every day",
-  description: "Nothing is installed without a confirmation. Replaces the earlier address and key.",
-  input: z.strictObject({
+/** Whether and where the mesh checks for new releases. */
+export const updateSetting = defineResource({
+  ...setting({ verb: "list", resource: "upgrades" }, mayUpgrade),
+  kind: "updates",
+  noun: "setting for updates",
+  spec: z.strictObject({
     address: releaseAddressSchema
       .optional()
       .describe("The address of the release folder (default: that of the installed release)"),
     releaseKey: releaseKeySchema
       .optional()
       .describe("The publisher's public root key or release key (default: that of the installed release)"),
-    password: passwordSchema,
   }),
-  output: updateStatusSchema,
-  right: mayUpgrade,
-  changes: "configuration",
-  effect: "write",
-  isUntimed: true,
-  isRevised: true,
-  http: { method: "PUT", path },
+  shown: updateStatusSchema,
+  needsPassword: true,
+  verbs: ["get", "set", "delete", "history", "undo"],
+  names: { set: "updates.enable", delete: "updates.disable" },
+  details: {
+    get: { summary: "Show whether there is a new release of Pi-Controller, and what is new" },
+    set: {
+      summary: "Check for a new release every day",
+      description: "Nothing is installed without a confirmation. Replaces the earlier address and key.",
+    },
+    delete: { summary: "Stop checking for new releases" },
+  },
 });
-
-export const disableUpdates = procedure({
-  name: "updates.disable",
-  summary: "Stop checking for new releases",
-  input: z.strictObject({}),
-  output: z.null(),
-  right: mayUpgrade,
-  changes: "configuration",
-  effect: "write",
-  isRevised: true,
-  http: { method: "DELETE", path },
-});
+export type ChosenSource = z.infer<typeof updateSetting.spec>;
+export const { get: getUpdates, set: enableUpdates, delete: disableUpdates } = updateSetting.procedures;
 
 export const checkUpdates = procedure({
   name: "updates.check",

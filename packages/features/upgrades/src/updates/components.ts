@@ -1,6 +1,8 @@
 import type { FeatureContext } from "@pi-controller/feature";
+import type { ResourceStore } from "@pi-controller/feature/resources";
 import type { WebClient } from "@pi-controller/files/web-client";
 import type { MeshVersion } from "../catch-up/mesh-version.ts";
+import type { ChosenSource, UpdateStatus } from "../contract/updates.ts";
 import type { DeviceRemarksPort } from "../device-remarks.ts";
 import type { manifest } from "../manifest.ts";
 import type { NodeVersions } from "../node-versions.ts";
@@ -29,3 +31,5 @@ export interface UpdatesPorts extends DeviceRemarksPort {
 }
 
 export type UpdatesComponents = FeatureContext<typeof manifest> & UpdatesPorts;
+
+export type UpdateSetting = ResourceStore<ChosenSource, UpdateStatus>;

@@ -1,26 +1,23 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { afterLoading } from "@pi-controller/feature/state";
+import { ResourceStore, withResources } from "@pi-controller/feature/resources";
 import { oneOf, stepAction } from "@pi-controller/operations";
-import { type CallContext, endDryRun, implement, withDryRun } from "@pi-controller/procedures";
+import { implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import * as z from "zod";
 import { peerPackages } from "../contract/index.ts";
 import {
+  type ChosenSource,
   checkFromNode,
   checkUpdates,
-  disableUpdates,
-  enableUpdates,
-  getUpdates,
   planUpdate,
   startUpdate,
   type UpdateStatus,
+  updateSetting,
 } from "../contract/updates.ts";
 import type { manifest } from "../manifest.ts";
-import { settingBackupPart } from "../setting-backup-part.ts";
-import type { UpdatesPorts } from "./components.ts";
-import { type ChosenSource, chosenSourceSchema, describeSource, inputOf, UpdateSetting } from "./setting.ts";
+import { formerUpdateSetting } from "../migrations/index.ts";
+import type { UpdateSetting, UpdatesPorts } from "./components.ts";
 import type { Updates } from "./updates.ts";
 
 /** Checks for new releases, and upgrades the mesh to one. While checks are off, only their setting is loaded. */
@@ -31,39 +28,33 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
     return new loaded.Updates({ ...components, setting, web: await ports.openWeb() }, await ports.origin());
   });
   const followSetting = () => {
-    if (setting.enabled === undefined && updates.loaded === undefined) return;
+    if (setting.find() === undefined && updates.loaded === undefined) return;
     updates
       .load()
       .then((loaded) => loaded.followSetting())
       .catch((error: unknown) => context.logger.warn({ error }, "Could not apply the setting for updates"));
   };
-  const setting: UpdateSetting = new UpdateSetting(components, followSetting);
-  const status = async ({ tell }: CallContext): Promise<UpdateStatus> => {
-    tell?.({ revision: setting.revision });
-    return setting.enabled === undefined
-      ? statusWhileOff((await ports.origin())?.address)
-      : (await updates.load()).status();
-  };
-  return {
+  const setting: UpdateSetting = new ResourceStore(context, updateSetting, {
+    async check(source) {
+      await (await updates.load()).validate(source);
+      return source;
+    },
+    // The previous key may have been stolen.
+    isCautious: (source, before) =>
+      before !== undefined && (source === undefined || source.releaseKey !== before.releaseKey),
+    showSetting: async () =>
+      setting.find() ? (await updates.load()).status() : statusWhileOff((await ports.origin())?.address),
+    describe: describeSource,
+    recordKind: "update-setting",
+    backup: { description: "Checks for new releases" },
+    formerly: formerUpdateSetting,
+  });
+  const watch = backgroundService("checks for updates", (subscriptions) => {
+    subscriptions.add(setting.observe(followSetting));
+    followSetting();
+  });
+  return withResources([setting], {
     procedures: [
-      implement(getUpdates, (_, call) => status(call)),
-      withDryRun(
-        implement(enableUpdates, async ({ address = null, password, releaseKey = null }, call) => {
-          await (await updates.load()).validate({ address, releaseKey });
-          setting.requireRevision(call);
-          await context.confirm(password, call);
-          endDryRun(call);
-          await setting.set({ address, releaseKey }, call);
-          return status(call);
-        }),
-      ),
-      withDryRun(
-        implement(disableUpdates, (_, call) => {
-          setting.requireRevision(call);
-          endDryRun(call);
-          return setting.set(null, call);
-        }),
-      ),
       implement(checkUpdates, async (_, call) => (await updates.load()).check(call)),
       implement(checkFromNode, async (input) => (await updates.load()).checkHere(input.setting)),
       implement(planUpdate, async (wanted, call) => (await updates.load()).preview(wanted, call)),
@@ -80,32 +71,14 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
         run: async (input, step) => (await updates.load()).download(input, step),
       }),
     ],
-    problems: {
-      onRequest: async () =>
-        setting.file.isUnreadable || setting.enabled === undefined ? [] : (await updates.load()).problems(),
-    },
-    signedRecords: [setting.records],
-    conflicts: () => setting.records.conflicts(),
-    backupParts: [backupPart(setting)],
-    services: [
-      updates,
-      afterLoading([setting.file], setting.records),
-      afterLoading([setting.file], backgroundService("checks for updates", followSetting)),
-    ],
-  };
+    problems: { onRequest: async () => (setting.find() ? (await updates.load()).problems() : []) },
+    services: [updates, watch],
+  });
 }
 
-function backupPart(setting: UpdateSetting): BackupPart<ChosenSource> {
-  return settingBackupPart({
-    name: "updates",
-    description: "Checks for new releases",
-    objectName: "checks",
-    schema: chosenSourceSchema,
-    save: () => setting.enabled?.source,
-    describe: describeSource,
-    apply: ({ password, ...source }, { calls, context }) =>
-      calls.call(enableUpdates, { ...inputOf(source), password }, context),
-  });
+function describeSource({ address, releaseKey }: ChosenSource): string {
+  const key = releaseKey === undefined ? "" : ", with a key that a user chose";
+  return `Daily checks for new releases at ${address ?? "the address of the installed release"}${key}`;
 }
 
 function statusWhileOff(address: string | undefined): UpdateStatus {

@@ -1,3 +1,4 @@
+import type { Stored } from "@pi-controller/feature/resources";
 import { backoffMs, repeat, type Timer } from "@pi-controller/runtime";
 import { DAY_MS, HOUR_MS, MeshError, type NodeId } from "@pi-controller/schema";
 import { overdueWarning, turnOrder } from "./check-history.ts";
@@ -15,7 +16,6 @@ import {
   type SignedDescription,
 } from "./release-description.ts";
 import { releaseView } from "./release-view.ts";
-import type { EnabledSetting } from "./setting.ts";
 
 /** Where releases are looked for, and whose releases are accepted. */
 export interface ReleaseSource extends TrustAnchor {
@@ -34,7 +34,7 @@ const TURN_MS = 5 * 60_000;
  * succeeds. That covers nodes that are down, have no internet, or are too old to check.
  */
 export class ReleaseChecker {
-  readonly setting: EnabledSetting;
+  readonly setting: Stored<object>;
   readonly source: ReleaseSource;
   readonly keys: PublisherKeys;
   readonly records: CheckRecords;
@@ -46,7 +46,7 @@ export class ReleaseChecker {
   #turns = 0;
   #retry: { readonly atMs: number; readonly count: number } | undefined;
 
-  constructor(components: CheckerComponents, setting: EnabledSetting, source: ReleaseSource) {
+  constructor(components: CheckerComponents, setting: Stored<object>, source: ReleaseSource) {
     this.#components = components;
     this.setting = setting;
     this.source = source;

@@ -4,13 +4,13 @@ import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue, type Service, sleep, unlessLate } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Rollout } from "../contract/rollout.ts";
-import { checkFromNode, type UpdateStatus } from "../contract/updates.ts";
+import { type ChosenSource, checkFromNode, type UpdateStatus } from "../contract/updates.ts";
 import { withDeviceRemarks } from "../device-remarks.ts";
 import { fail } from "../plan-upgrade.ts";
 import { releaseProblems } from "../problems.ts";
 import { ageWarning, overdueWarning } from "./check-history.ts";
 import { deleteOwnRecords } from "./check-records.ts";
-import type { ReleaseOrigin } from "./components.ts";
+import type { ReleaseOrigin, UpdateSetting } from "./components.ts";
 import { type Download, downloadPackage } from "./download-package.ts";
 import { readReleaseKey } from "./openpgp.ts";
 import { type UpdatePlan, updatePlan, withDownloads } from "./plan-update.ts";
@@ -22,7 +22,6 @@ import {
   type ReleaseSource,
 } from "./release-checker.ts";
 import { releaseView } from "./release-view.ts";
-import type { ChosenSource, UpdateSetting } from "./setting.ts";
 
 type Components = CheckerComponents & { readonly setting: UpdateSetting };
 
@@ -47,7 +46,7 @@ export class Updates implements Service {
   readonly name = "updates";
   readonly #components: Components;
   readonly #origin: ReleaseOrigin | undefined;
-  /** The setting that `#checker` belongs to, as text. Concurrent changes can have the same version. */
+  /** The revision of the setting that `#checker` belongs to. */
   #followed: string | undefined;
   #checker: ReleaseChecker | undefined;
   /** Replaces one checker at a time. */
@@ -74,9 +73,9 @@ export class Updates implements Service {
   /** @throws MeshError INVALID_ARGUMENT, naming the field, if this node could not check there */
   async validate(chosen: ChosenSource): Promise<void> {
     if ((await this.#sourceOf(chosen)) !== undefined) return;
-    const field = chosen.address === null && this.#origin === undefined ? "address" : "releaseKey";
+    const field = chosen.address === undefined && this.#origin === undefined ? "address" : "releaseKey";
     const message =
-      chosen[field] === null
+      chosen[field] === undefined
         ? `is required, because this node was not installed from a release. ${ADVICE[field]}`
         : "must be a complete Ed25519 key, as gpg --armor --export writes it";
     throw fieldError(`Cannot check for updates: ${field}`, field, message);
@@ -122,7 +121,7 @@ export class Updates implements Service {
 
   /** @param version of the setting that the asking node has. @throws MeshError as `ReleaseChecker.check` */
   async checkHere(version: number): Promise<{ version: string; keyListCount: number }> {
-    await this.#components.setting.records.settled();
+    await this.#components.setting.log.adopt();
     const checker = await this.#required();
     if (checker.setting.version !== version) fail("This node does not have the same setting for updates yet");
     const release = await checker.check();
@@ -242,7 +241,7 @@ export class Updates implements Service {
   }
 
   async #required(): Promise<ReleaseChecker> {
-    const isOff = this.#components.setting.enabled === undefined;
+    const isOff = this.#components.setting.find() === undefined;
     return (
       (await this.#current()) ??
       fail(
@@ -256,11 +255,11 @@ export class Updates implements Service {
   /** Replaces the checker if the setting has changed. @returns undefined if this node does not check */
   #current(): Promise<ReleaseChecker | undefined> {
     return this.#following.run(async () => {
-      const { enabled } = this.#components.setting;
-      const followed = enabled && JSON.stringify([enabled.version, enabled.source]);
+      const enabled = this.#components.setting.find();
+      const followed = enabled?.revisionId;
       if (followed === this.#followed) return this.#checker;
       await this.#checker?.stop();
-      const source = enabled && (await this.#sourceOf(enabled.source));
+      const source = enabled && (await this.#sourceOf(enabled.spec));
       this.#followed = followed;
       this.#checker = enabled && source && new ReleaseChecker(this.#components, enabled, source);
       this.#checker?.start();

@@ -4,7 +4,7 @@ import { afterLoading } from "@pi-controller/feature/state";
 import { isLoopback, type Service } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { checkpointFormat } from "./forwarding/checkpoint.ts";
-import { Forwarding } from "./forwarding/forwarding.ts";
+import { Forwarding, type SettingsSource } from "./forwarding/forwarding.ts";
 import { type ConnectSyslog, connectSyslog } from "./forwarding/syslog-connection.ts";
 import { JournalReader } from "./journal/journal-reader.ts";
 import { journalctl } from "./journal/journalctl.ts";
@@ -13,18 +13,7 @@ import type { manifest } from "./manifest.ts";
 
 export type JournalContext = Pick<
   FeatureContext<typeof manifest>,
-  | "calls"
-  | "caughtUp"
-  | "clock"
-  | "documents"
-  | "isSimulated"
-  | "logger"
-  | "nodes"
-  | "now"
-  | "random"
-  | "signatures"
-  | "state"
-  | "trust"
+  "caughtUp" | "clock" | "isSimulated" | "logger" | "nodes" | "random" | "state"
 >;
 
 export interface JournalComponents {
@@ -34,13 +23,14 @@ export interface JournalComponents {
   readonly service: Service;
 }
 
-export function createComponents(context: JournalContext): JournalComponents {
+export function createComponents(context: JournalContext, settings: SettingsSource): JournalComponents {
   const { clock, isSimulated, nodes, random, state } = context;
   const journal = isSimulated ? sampleJournal(clock, random) : journalctl();
   const checkpoint = state.open("checkpoint", checkpointFormat);
   const forwarding = new Forwarding({
     ...context,
     checkpoint,
+    settings,
     journal,
     connect: isSimulated ? connectOnLoopback : connectSyslog,
     hostName: () => nodes.nameOf(nodes.self),

@@ -1,34 +1,43 @@
 import type { Feature } from "@pi-controller/feature";
-import { endDryRun, implement, withDryRun } from "@pi-controller/procedures";
+import { type ResourceContext, ResourceStore, withResources } from "@pi-controller/feature/resources";
+import { implement } from "@pi-controller/procedures";
 import type { Service, Unsubscribe } from "@pi-controller/runtime";
 import type { JournalComponents, JournalContext } from "./components.ts";
 import {
-  disableForwarding,
+  type ForwardingSettings,
   followJournal,
-  getForwarding,
   listForwarders,
   listJournalUnits,
+  logForwarding,
   readJournal,
-  setForwarding,
   showLog,
+  syslogPort,
 } from "./contract/index.ts";
-import { forwardingBackupPart } from "./forwarding/backup-part.ts";
-import { DECISION_KIND, decisionsCollection, idleStatus, inspectForwarder } from "./forwarding/records.ts";
+import { idleStatus, inspectForwarder } from "./forwarding/records.ts";
 import { toStoredSettings } from "./forwarding/typed-settings.ts";
+import { formerForwarding } from "./migrations/index.ts";
 import type { LogComponents } from "./read-log.ts";
 
-export type LogsContext = JournalContext & LogComponents;
+export type LogsContext = JournalContext & LogComponents & ResourceContext;
 
 /** Reads the logs of nodes, and forwards them to a syslog server. */
 export function logsFeature(context: LogsContext): Feature {
-  const records = context.documents.mesh.collection(decisionsCollection);
+  const store: ResourceStore<ForwardingSettings, unknown> = new ResourceStore(context, logForwarding, {
+    check: toStoredSettings,
+    // Turning it off withdraws the server's access to the logs.
+    isCautious: (settings) => settings === undefined,
+    showSetting: () => ({ settings: store.find()?.spec ?? null }),
+    describe: (settings) => `Log forwarding to ${settings.host}, port ${syslogPort(settings)}`,
+    backup: { description: "Log forwarding to a syslog server" },
+    formerly: formerForwarding,
+  });
   let loading: Promise<JournalComponents> | undefined;
   let loaded: JournalComponents | undefined;
   let unsubscribe: Unsubscribe | undefined;
 
   function load(): Promise<JournalComponents> {
     loading ??= import("./components.ts").then(async ({ createComponents }) => {
-      const components = createComponents(context);
+      const components = createComponents(context, store);
       await components.service.start(new AbortController().signal);
       loaded = components;
       return components;
@@ -36,18 +45,17 @@ export function logsFeature(context: LogsContext): Feature {
     return loading;
   }
 
-  const isForwardingWanted = () => records.all().some(({ settings }) => settings !== null);
-  const currentSettings = async () => (isForwardingWanted() ? (await load()).forwarding.settings() : null);
+  const isForwardingWanted = () => store.find() !== undefined || store.isContested();
 
   const service: Service = {
     name: "log forwarding",
     async start() {
-      // Also if forwarding is off: a node that has not stored that revision would accept a replay of older settings.
+      // Also if forwarding is off: the position has to be forgotten, or the lines from that time would be sent later.
       const loadIfDecided = () => {
-        if (records.all().length === 0) return;
+        if (!isForwardingWanted() && store.deletions().length === 0) return;
         load().catch((error: unknown) => context.logger.error({ error }, "Could not start log forwarding"));
       };
-      unsubscribe = records.observe(loadIfDecided);
+      unsubscribe = store.observe(loadIfDecided);
       loadIfDecided();
     },
     async stop() {
@@ -56,7 +64,7 @@ export function logsFeature(context: LogsContext): Feature {
     },
   };
 
-  return {
+  return withResources([store], {
     procedures: [
       implement(showLog, async (query) => (await import("./read-log.ts")).readLog(context, query)),
       implement(readJournal, async (query) => (await load()).reader.read(query)),
@@ -64,19 +72,6 @@ export function logsFeature(context: LogsContext): Feature {
       implement(listJournalUnits, async () => ({
         items: (await (await load()).reader.units()).map((name) => ({ name })),
       })),
-      implement(getForwarding, async (_input, { tell }) => {
-        tell?.({ revision: isForwardingWanted() ? await (await load()).forwarding.revision() : "none" });
-        return { settings: await currentSettings() };
-      }),
-      withDryRun(
-        implement(setForwarding, async (typed, call) => {
-          const settings = toStoredSettings(typed);
-          endDryRun(call);
-          await (await load()).forwarding.change(settings, call);
-          return { settings };
-        }),
-      ),
-      implement(disableForwarding, async (_input, call) => (await load()).forwarding.change(null, call)),
       implement(listForwarders, async (_input, call) => {
         const { nodeStatuses } = await import("./forwarding/node-statuses.ts");
         return { items: await nodeStatuses(context, call) };
@@ -87,13 +82,5 @@ export function logsFeature(context: LogsContext): Feature {
     ],
     services: [service],
     problems: { current: () => loaded?.forwarding.findings() ?? [] },
-    signedRecords: [
-      {
-        kind: DECISION_KIND,
-        list: async () => (records.all().length === 0 ? [] : (await load()).forwarding.signedRecords()),
-      },
-    ],
-    conflicts: async () => (records.all().length < 2 ? [] : (await load()).forwarding.conflicts()),
-    backupParts: [forwardingBackupPart(currentSettings)],
-  };
+  });
 }

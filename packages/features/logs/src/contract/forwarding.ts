@@ -1,4 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import { HOST_PORT_FORMS, nodeIdSchema, readHostPort, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { priorities, unitNameSchema } from "./journal.ts";
@@ -53,44 +54,28 @@ export const forwarderStatusSchema = z.object({
 });
 export type ForwarderStatus = z.infer<typeof forwarderStatusSchema>;
 
-const path = "/api/v2/log-forwarding";
-
-export const getForwarding = procedure({
-  name: "log-forwarding.get",
-  summary: "Show where the nodes send their logs",
-  input: z.strictObject({}),
-  output: forwardingSchema,
-  right: { verb: "get", resource: "log-forwarding" },
-  isRevised: true,
-  http: { method: "GET", path },
-});
-
-export const setForwarding = procedure({
-  name: "log-forwarding.set",
-  summary: "Have every node send its journal to a syslog server",
-  input: forwardingSettingsSchema.extend({
+export const logForwarding = defineResource({
+  ...setting({ verb: "get", resource: "log-forwarding" }, { verb: "update", resource: "log-forwarding" }),
+  kind: "log-forwarding",
+  noun: "log forwarding",
+  page: "logs/forwarding",
+  spec: forwardingSettingsSchema.extend({
     host: z
       .string()
       .refine((text) => readHostPort(text) !== undefined, `must be ${HOST_PORT_FORMS}`)
       .describe("The syslog server, as HOST or HOST:PORT"),
   }),
-  output: forwardingSchema,
-  right: { verb: "update", resource: "log-forwarding" },
-  changes: "configuration",
-  isRevised: true,
-  http: { method: "PUT", path },
+  stored: forwardingSettingsSchema.extend({ host: z.string() }),
+  shown: forwardingSchema,
+  verbs: ["get", "set", "delete", "history", "undo"],
+  names: { delete: "log-forwarding.disable" },
+  details: {
+    get: { summary: "Show where the nodes send their logs" },
+    set: { summary: "Have every node send its journal to a syslog server" },
+    delete: { summary: "Stop sending logs to the syslog server" },
+  },
 });
-
-export const disableForwarding = procedure({
-  name: "log-forwarding.disable",
-  summary: "Stop sending logs to the syslog server",
-  input: z.strictObject({}),
-  output: z.null(),
-  right: { verb: "update", resource: "log-forwarding" },
-  changes: "configuration",
-  isRevised: true,
-  http: { method: "DELETE", path },
-});
+export const { get: getForwarding, set: setForwarding, delete: disableForwarding } = logForwarding.procedures;
 
 export const listForwarders = procedure({
   name: "log-forwarding.status",
@@ -98,5 +83,5 @@ export const listForwarders = procedure({
   input: z.strictObject({}),
   output: z.object({ items: z.array(forwarderStatusSchema.extend({ id: nodeIdSchema, name: z.string() })) }),
   right: { verb: "get", resource: "log-forwarding" },
-  http: { method: "GET", path: `${path}/status` },
+  http: { method: "GET", path: "/api/v2/log-forwarding/status" },
 });

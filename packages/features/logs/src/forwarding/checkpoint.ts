@@ -3,8 +3,6 @@ import * as z from "zod";
 import { isCursor } from "../journal/cursor.ts";
 
 const checkpointSchema = z.object({
-  /** The latest decision that this node has applied. */
-  revision: z.int(),
   /** The last record that was forwarded. */
   cursor: z.string().refine(isCursor).optional(),
 });

@@ -17,8 +17,7 @@ export function forwardingFindings({ problem, state }: ForwarderStatus): Finding
         ? "Long log lines are cut short when they are forwarded"
         : "Logs are not being forwarded",
       text: asSentence(problem),
-      remedy:
-        "Check the forwarding settings and the syslog server. Save the settings again to retry at once.",
+      remedy: "Check the forwarding settings and the syslog server. Each node tries again by itself.",
       page: "logs/forwarding",
       manual: "guides/logs#outages",
       right: { verb: "get", resource: "log-forwarding" },

@@ -5,5 +5,5 @@ import type { manifest } from "../manifest.ts";
 const cursor = `${"a".repeat(32)}.1f.${"b".repeat(32)}.2e.3d.4c`;
 
 export const stateSamples: StateSamples<typeof manifest> = {
-  checkpoint: stateSample(checkpointFormat, [{ revision: 7 }, { revision: 8, cursor }]),
+  checkpoint: stateSample(checkpointFormat, [{ cursor }, { cursor: cursor.replace(".1f.", ".2f.") }]),
 };

@@ -1,9 +1,11 @@
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
+import { withResources } from "@pi-controller/feature/resources";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import { backupEntryPoints } from "./backup/entry-points.ts";
+import { createPolicies } from "./backup/policies.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster, reportFreeStorage, reportUptime } from "./planning/node-procedures.ts";
 import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
@@ -33,7 +35,8 @@ export interface DeploymentsFeature extends Feature {
 /** Turns packages into services on clusters. Everything but the signed records and `RecordWatch` is imported on first use. */
 export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
   const signed = createSignedRegistry(context);
-  const signedRecords = [signed.packages, signed.revisions, signed.deletions, signed.backupPolicies];
+  const signedRecords = [signed.packages, signed.revisions, signed.deletions];
+  const policies = createPolicies(context, (target) => ports.repositories.nodeOfTarget(target));
   const store = new LazyService("deployments", () => createStore(context, signed));
   const components = async (): Promise<DeploymentsComponents> => ({
     ...context,
@@ -48,7 +51,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
   });
   const backups = new LazyService("backups of deployments", async () => {
     const { BackupService } = await import("./backup/backup-service.ts");
-    return new BackupService({ ...(await components()), signed });
+    return new BackupService({ ...(await components()), policies });
   });
   const backupEntries = backupEntryPoints({ ...context, ...ports }, () => backups.load());
   let loadedRegistry: Registry | undefined;
@@ -79,7 +82,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     onClusterUsed: () => Promise.all([cluster.load(), gateway.watchReplicas()]),
   });
 
-  return {
+  return withResources([policies], {
     procedures: [
       ...registryProcedures(registry),
       ...backupEntries.procedures,
@@ -119,12 +122,9 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     relays: gateway.relays,
     metrics: gateway.metrics,
     signedRecords,
-    conflicts: async () => [
-      ...(await signed.packages.conflicts()),
-      ...(await signed.backupPolicies.conflicts()),
-    ],
+    conflicts: () => signed.packages.conflicts(),
     services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
-  };
+  } satisfies DeploymentsFeature);
 }
 
 async function listProblems(

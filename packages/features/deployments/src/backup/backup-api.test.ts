@@ -8,7 +8,7 @@ it.each(["kitKey", "key"])("looks for backups with the kit's key from the field 
   const api = new BackupApi({
     dataSetsOf: () => [{ name: "kuma-web", title: "volumes of web" }],
     failureOf: () => undefined,
-    policyOf: () => ({}),
+    policies: { find: () => undefined },
     repositories: { load: async () => ({ adopt }), backupsOf: () => [] },
   } as unknown as BackupApiComponents);
   await api.find(findDataBackups.input.parse({ id: "kuma", node: sampleNodeId(1), [field]: "on paper" }));

@@ -14,6 +14,7 @@ import {
 import type { DeploymentsComponents } from "../ports.ts";
 import { nameOf } from "../registry/names.ts";
 import type { DataSet } from "./data-sets.ts";
+import { type Policies, policyOf } from "./policies.ts";
 import { planRestore } from "./restore-plan.ts";
 import { steps } from "./steps.ts";
 
@@ -23,9 +24,7 @@ export interface BackupApiComponents
   readonly dataSetsOf: (deployment: string) => readonly DataSet[] | undefined;
   /** Why a data set's last backup failed. */
   readonly failureOf: (dataSet: DataSet) => string | undefined;
-  readonly policyOf: (deployment: string) => DataBackupPolicy;
-  readonly policyRevisionOf: (deployment: string) => string;
-  readonly putPolicy: (deployment: string, policy: DataBackupPolicy, call: CallContext) => Promise<void>;
+  readonly policies: Pick<Policies, "edit" | "find" | "revisionOf">;
 }
 
 /** The procedures in `contract/backups.ts`, which describes their inputs and errors. */
@@ -37,8 +36,8 @@ export class BackupApi {
   }
 
   list(id: string, { tell }: Pick<CallContext, "tell"> = {}): DataBackups {
-    tell?.({ revision: this.#components.policyRevisionOf(nameOf(id)) });
-    const { failureOf, policyOf, repositories } = this.#components;
+    tell?.({ revision: this.#components.policies.revisionOf(nameOf(id)) });
+    const { failureOf, policies, repositories } = this.#components;
     const all = this.#dataSets(id).map((each) => ({ ...each, backups: repositories.backupsOf(each.name) }));
     const items = all.flatMap(({ backups, title }) =>
       backups.map(({ at, bytes, id, keeper, revision, target, testedAt }) => ({
@@ -47,7 +46,7 @@ export class BackupApi {
     );
     return {
       items: items.toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at)),
-      policy: policyOf(nameOf(id)),
+      policy: policyOf(policies, nameOf(id)),
       dataSets: all.map((each) => ({
         data: each.title,
         folder: each.name,
@@ -96,16 +95,18 @@ export class BackupApi {
     { id, ...changes }: z.output<typeof setDataBackupPolicy.input>,
     call: CallContext,
   ): Promise<DataBackupPolicy> {
-    const { policyOf, putPolicy } = this.#components;
+    const { policies } = this.#components;
+    const name = nameOf(id);
     this.#dataSets(id);
-    const before = policyOf(nameOf(id));
-    const { enabled = before.enabled, everyHours = before.everyHours, keep = before.keep } = changes;
-    const isMoved = changes.keeper !== undefined || changes.target !== undefined;
-    const { keeper, target } = isMoved ? this.#placeOf(changes) : before;
-    const policy = { enabled, keeper, target, everyHours, keep };
-    call.beginChange?.();
-    await putPolicy(nameOf(id), policy, call);
-    return policy;
+    const changed = () => {
+      const before = policyOf(policies, name);
+      const { enabled = before.enabled, everyHours = before.everyHours, keep = before.keep } = changes;
+      const isMoved = changes.keeper !== undefined || changes.target !== undefined;
+      const { keeper, target } = isMoved ? this.#placeOf(changes) : before;
+      return { id: name, enabled, keeper, target, everyHours, keep };
+    };
+    await policies.edit(name, changed, call);
+    return policyOf(policies, name);
   }
 
   async find({

@@ -1,33 +1,20 @@
 import { appBackupFinding } from "@pi-controller/feature/app-backup-finding";
 import type { PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { type Finding, isProblem, nodeProblemKey } from "@pi-controller/feature/problems";
-import type { CallContext } from "@pi-controller/procedures";
-import { type Service, Subscriptions } from "@pi-controller/runtime";
+import type { Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
-import * as z from "zod";
-import { type DataBackupPolicy, dataBackupPolicySchema } from "../contract/backups.ts";
+import type { DataBackupPolicy } from "../contract/backups.ts";
 import type { DeploymentsComponents } from "../ports.ts";
 import type { SavedPolicy } from "../registry/backup-format.ts";
-import { authorShape, textOf } from "../registry/record-content.ts";
-import { policyIn, type SignedRegistry } from "../registry/signed-registry.ts";
 import { StatusReader } from "../rollout/status-reader.ts";
 import { BackupApi } from "./backup-api.ts";
 import { BackupWork, backupProblemsCollection } from "./backup-work.ts";
 import { type DataSet, dataSetsOf, serversOf } from "./data-sets.ts";
+import { type Policies, policyOf } from "./policies.ts";
 import { comparePolicies } from "./saved-policies.ts";
 
-const DEFAULT_POLICY: DataBackupPolicy = {
-  enabled: true,
-  keeper: null,
-  target: null,
-  everyHours: 24,
-  keep: 14,
-};
-
-const storedPolicySchema = z.object({ name: z.string(), policy: dataBackupPolicySchema, ...authorShape });
-
 export interface BackupServiceComponents extends DeploymentsComponents {
-  readonly signed: Pick<SignedRegistry, "backupPolicies">;
+  readonly policies: Policies;
 }
 
 /** The backups of deployments' volumes and objects. */
@@ -37,8 +24,6 @@ export class BackupService implements Service {
   readonly work: BackupWork;
   readonly #components: BackupServiceComponents;
   readonly #statusReader: StatusReader;
-  readonly #subscriptions = new Subscriptions();
-  #policies = new Map<string, DataBackupPolicy>();
   #schedule: { stop(): Promise<void> } | undefined;
 
   constructor(components: BackupServiceComponents) {
@@ -49,24 +34,12 @@ export class BackupService implements Service {
       ...components,
       failureOf: (dataSet) => this.#failureOf(dataSet),
       dataSetsOf: (deployment) => this.#dataSetsOf(deployment),
-      policyOf: (deployment) => this.#policyOf(deployment),
-      policyRevisionOf: (deployment) => components.signed.backupPolicies.revisionOf(deployment),
-      putPolicy: (deployment, policy, call) => this.#putPolicy(deployment, policy, call),
     });
   }
 
-  async start(): Promise<void> {
-    const { signed } = this.#components;
-    const adopt = ({ inEffect }: Awaited<ReturnType<typeof signed.backupPolicies.read>>): void => {
-      const stored = inEffect.flatMap((record) => policyIn(record) ?? []);
-      this.#policies = new Map(stored.map(({ name, policy }) => [name, policy]));
-    };
-    this.#subscriptions.add(signed.backupPolicies.observe(adopt));
-    adopt(await signed.backupPolicies.read());
-  }
+  async start(): Promise<void> {}
 
   async stop(): Promise<void> {
-    this.#subscriptions.end();
     await this.#schedule?.stop();
   }
 
@@ -113,10 +86,11 @@ export class BackupService implements Service {
 
   /** The settings that users have chosen for the existing deployments. */
   savePolicies(): SavedPolicy[] {
-    const { nodes } = this.#components;
-    return [...this.#policies]
-      .filter(([name]) => this.#dataSetsOf(name) !== undefined)
-      .map(([name, policy]) => ({
+    const { nodes, policies } = this.#components;
+    return policies
+      .all()
+      .filter(({ name }) => this.#dataSetsOf(name) !== undefined)
+      .map(({ spec: { id: name, ...policy } }) => ({
         name,
         policy,
         ...(policy.keeper !== null && { keeperName: nodes.nameOf(policy.keeper) }),
@@ -156,22 +130,17 @@ export class BackupService implements Service {
   }
 
   #policyOf(deployment: string): DataBackupPolicy {
-    return this.#policies.get(deployment) ?? DEFAULT_POLICY;
-  }
-
-  async #putPolicy(name: string, policy: DataBackupPolicy, call: CallContext): Promise<void> {
-    const { now, signed } = this.#components;
-    const author = { createdBy: call.requester.userName, createdAtMs: Math.round(now()) };
-    await signed.backupPolicies.put({ text: textOf(storedPolicySchema, { name, policy, ...author }) }, call);
-    await signed.backupPolicies.settled();
+    return policyOf(this.#components.policies, deployment);
   }
 
   #dataSetsOf(deployment: string): DataSet[] | undefined {
     const { deployments, findCluster } = this.#components;
     const stored = deployments.get(deployment);
     if (stored === undefined || stored.revisions.length === 0) return undefined;
-    const policyOf = (name: string) => this.#policyOf(name);
-    return dataSetsOf({ findCluster, policyOf, statusReader: this.#statusReader }, stored);
+    return dataSetsOf(
+      { findCluster, policyOf: (name) => this.#policyOf(name), statusReader: this.#statusReader },
+      stored,
+    );
   }
 
   #all(): DataSet[] {

@@ -3,7 +3,7 @@ import { callCommands } from "./call-commands.ts";
 import { registryCli } from "./registry-commands.ts";
 
 export const cli: FeatureCli = {
-  nouns: { deployments: "apps", packages: "apps packages" },
+  nouns: { "backup-policies": "apps backup-policy", deployments: "apps", packages: "apps packages" },
   hidden: ["apps list-deployments"],
   isForClusterApps: true,
   ...registryCli,

@@ -72,7 +72,11 @@ export const registryCli = {
     "app package": { sample: "shop", list: async (client) => (await client.call(listPackages, {})).items },
     deployment: { sample: "hello", list: async (client) => (await client.call(listDeployments, {})).items },
   },
-  references: { "packages id": "app package", "deployments id": "deployment" },
+  references: {
+    "backup-policies id": "deployment",
+    "packages id": "app package",
+    "deployments id": "deployment",
+  },
   commands: [
     command(listPackages, { rows: ({ items }) => items, columns: packageColumns }),
     command(getPackage, { text: packageText }),

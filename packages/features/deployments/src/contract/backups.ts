@@ -1,5 +1,6 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { nodeIdSchema, passwordSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -57,6 +58,24 @@ export type DataBackups = z.infer<typeof dataBackupsSchema>;
 const id = z.string().min(1).max(128).describe("The app's name");
 const path = "/api/v2/deployments/{id}";
 export const DATA_RIGHT = { verb: "create", resource: "deployments" } as const;
+
+const mayRead = { verb: "get", resource: "deployments" } as const;
+
+/** It is no part of an app's revisions, so a change starts no rollout. */
+export const dataBackupPolicies = defineResource({
+  kind: "backup-policies",
+  noun: "backup policy",
+  limit: 2_000,
+  page: "apps",
+  spec: z.strictObject({ id, ...policyFields }),
+  key: ["id"],
+  rights: { list: mayRead, get: mayRead, save: DATA_RIGHT, delete: DATA_RIGHT },
+  verbs: ["history", "undo"],
+  details: {
+    history: { http: { path: `${path}/backup-policy/history` } },
+    undo: { http: { path: `${path}/backup-policy/undo` } },
+  },
+});
 
 export const listDataBackups = procedure({
   name: "deployments.backups",

@@ -42,11 +42,6 @@ export const deletionsCollection = registryCollection("deployment-deletions", {
   verb: "delete",
   resource: "deployments",
 });
-/** By the deployment's name. Not part of a revision, so a change starts no rollout. */
-export const backupPoliciesCollection = registryCollection("deployment-backup-policies", {
-  verb: "create",
-  resource: "deployments",
-});
 
 export const SIGNED_COLLECTIONS = [packagesCollection, revisionsCollection, deletionsCollection];
 

@@ -11,13 +11,11 @@ import {
 } from "@pi-controller/feature/tracked-collection";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { DATA_RIGHT, dataBackupPolicySchema, setDataBackupPolicy } from "../contract/backups.ts";
 import { deleteDeployment } from "../contract/deployments.ts";
 import { deletePackage } from "../contract/packages.ts";
 import type { DeploymentsContext } from "../ports.ts";
 import { restorePackage } from "./backup-format.ts";
 import {
-  backupPoliciesCollection,
   deletionsCollection,
   packagesCollection,
   type RegistryCollection,
@@ -38,7 +36,6 @@ const entryHeaderSchema = z.object({
   deletesObjects: z.boolean().optional(),
   deletesVolumes: z.boolean().optional(),
 });
-const namedPolicySchema = z.object({ name: z.string().max(256), policy: dataBackupPolicySchema });
 
 type Components = TrackedCollectionComponents & Pick<DeploymentsContext, "calls">;
 
@@ -50,7 +47,6 @@ export interface SignedRegistry {
   readonly packages: TrackedCollection<SignedRecord>;
   readonly revisions: SignedCollection<SignedRecord, EntryHeader>;
   readonly deletions: SignedCollection<SignedRecord, EntryHeader>;
-  readonly backupPolicies: TrackedCollection<SignedRecord>;
 }
 
 export function createSignedRegistry(components: Components): SignedRegistry {
@@ -83,8 +79,7 @@ export function createSignedRegistry(components: Components): SignedRegistry {
       return now() - createdAtMs > DELETION_APPLIED_WITHIN_MS;
     },
   });
-  const backupPolicies = createBackupPolicies(components, revisions);
-  return { packages: createPackages(components), revisions, deletions, backupPolicies };
+  return { packages: createPackages(components), revisions, deletions };
 }
 
 function createPackages(components: Components): SignedRegistry["packages"] {
@@ -117,43 +112,6 @@ function createPackages(components: Components): SignedRegistry["packages"] {
     },
     restore: (lost, call) => calls.call(restorePackage, { definition: contentOf(lost) }, call),
   });
-}
-
-function createBackupPolicies(
-  components: Components,
-  revisions: SignedRegistry["revisions"],
-): SignedRegistry["backupPolicies"] {
-  const { collection, digestOf, whenLapsed } = storageOf(backupPoliciesCollection, namedPolicySchema);
-  const nameOf = (record: SignedRecord): string => policyIn(record)?.name ?? "";
-  return new TrackedCollection(components, {
-    kind: "deployment-backup-policy",
-    collection,
-    digestOf,
-    whenLapsed,
-    right: DATA_RIGHT,
-    page: "apps",
-    keyOf: nameOf,
-    describe: (record) => `Backup settings of the app ${nameOf(record)}`,
-    subjectOf: (name) => `the backup policy of the app ${name}`,
-    contentOf: (record) => policyIn(record)?.policy ?? {},
-    isCautious: (record) => record !== undefined && policyIn(record)?.policy.enabled === true,
-    restore(lost, call) {
-      const policy = policyIn(lost)?.policy;
-      // A target implies its keeper, which may be another node by now.
-      const keeper = policy?.target ? null : policy?.keeper;
-      return components.calls.call(setDataBackupPolicy, { id: nameOf(lost), ...policy, keeper }, call);
-    },
-    async isObsolete(record) {
-      // The deployment's own signature may have lapsed too, and then both need renewing.
-      const { ignored, inEffect } = await revisions.read();
-      return ![...inEffect, ...ignored].map(({ name }) => name).includes(nameOf(record));
-    },
-  });
-}
-
-/** A backup policy with its deployment's name; undefined if the record is malformed. */
-export function policyIn({ text }: SignedRecord): z.infer<typeof namedPolicySchema> | undefined {
-  return namedPolicySchema.safeParse(parseJson(text)).data;
 }
 
 export function revisionKey({ id, name, number }: Pick<EntryHeader, "id" | "name" | "number">): string {

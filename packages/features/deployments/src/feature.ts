@@ -13,6 +13,7 @@ import type { ClusterApp } from "./registry/cluster-apps.ts";
 import type { DeploymentStore } from "./registry/deployment-store.ts";
 import { type LazyRegistry, registryBackupPart, registryProcedures } from "./registry/entry-points.ts";
 import { type ImageUser, imageUsers } from "./registry/image-users.ts";
+import { createPackageVersions } from "./registry/package-versions.ts";
 import { RecordWatch } from "./registry/record-watch.ts";
 import { SIGNED_COLLECTIONS } from "./registry/records.ts";
 import type { Registry } from "./registry/registry.ts";
@@ -35,7 +36,8 @@ export interface DeploymentsFeature extends Feature {
 /** Turns packages into services on clusters. Everything but the signed records and `RecordWatch` is imported on first use. */
 export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
   const signed = createSignedRegistry(context);
-  const signedRecords = [signed.packages, signed.revisions, signed.deletions];
+  const signedRecords = [signed.revisions, signed.deletions];
+  const packages = createPackageVersions(context, async () => (await registry.load()).packages);
   const policies = createPolicies(context, (target) => ports.repositories.nodeOfTarget(target));
   const store = new LazyService("deployments", () => createStore(context, signed));
   const components = async (): Promise<DeploymentsComponents> => ({
@@ -65,13 +67,14 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
         ...context,
         ...ports,
         deployments,
-        signed,
+        packages,
         ownFigures: gateway.ownFigures,
       });
       return loadedRegistry;
     },
     isEmpty: () =>
       store.loaded === undefined &&
+      packages.all().length === 0 &&
       SIGNED_COLLECTIONS.every(
         (collection) => context.documents.mesh.collection(collection).all().length === 0,
       ),
@@ -82,7 +85,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     onClusterUsed: () => Promise.all([cluster.load(), gateway.watchReplicas()]),
   });
 
-  return withResources([policies], {
+  return withResources([packages, policies], {
     procedures: [
       ...registryProcedures(registry),
       ...backupEntries.procedures,
@@ -122,7 +125,6 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     relays: gateway.relays,
     metrics: gateway.metrics,
     signedRecords,
-    conflicts: () => signed.packages.conflicts(),
     services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   } satisfies DeploymentsFeature);
 }

@@ -1,4 +1,5 @@
 import { LARGE_BODY_BYTES, procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -70,6 +71,18 @@ export type AppliedPackage = z.infer<typeof appliedPackageSchema>;
 const id = z.string().min(1).max(63).describe("The package's name");
 const version = z.string().min(1).max(40).optional();
 const path = "/api/v2/packages";
+
+export const packageVersions = defineResource({
+  kind: "packages",
+  noun: "package",
+  limit: 10_000,
+  page: "apps",
+  // The definition is parsed only when it is used, so that an idle peer does not load its schema.
+  spec: z.strictObject({ id, version: version.unwrap(), definition: z.looseObject({}) }),
+  key: ["id", "version"],
+  rights: { save: { verb: "create", resource: "packages" } },
+  verbs: ["history", "undo"],
+});
 
 export const listPackages = procedure({
   name: "packages.list",

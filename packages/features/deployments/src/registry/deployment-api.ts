@@ -13,6 +13,7 @@ import type {
   History,
   undoDeployment,
 } from "../contract/deployments.ts";
+import { packageVersions } from "../contract/packages.ts";
 import type { DeploymentStatus } from "../contract/status.ts";
 import { spellingsOf } from "../gateway/routing.ts";
 import type { Planner } from "../planning/planner.ts";
@@ -35,7 +36,6 @@ import { nameOf } from "./names.ts";
 import type { PackageApiComponents } from "./package-api.ts";
 import { findPackage } from "./package-rules.ts";
 import { requireRoom } from "./quota.ts";
-import { packagesCollection } from "./records.ts";
 import type { Revision, StoredDeployment } from "./revisions.ts";
 import { baseLine, baseOf, type Provenance, provenanceToStore, requireFresh } from "./stale-files.ts";
 import { deploymentSummary, deploymentView, hasFailed, historyView, overruledView } from "./views.ts";
@@ -118,7 +118,7 @@ export class DeploymentApi {
         throw new MeshError("INVALID_ARGUMENT", "The file has no apps. Apply it as a package");
       const applied = file.package ? await packageStore.check(file.package) : null;
       const added = applied?.change === "unchanged" && !force ? undefined : file.package;
-      const refusal = added && call.requester.refusal(packagesCollection.right);
+      const refusal = added && call.requester.refusal(packageVersions.rights.save);
       if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
 
       const proposals: Proposal[] = [];

@@ -30,9 +30,7 @@ export function registryProcedures({ isEmpty, load }: LazyRegistry): Implementat
       call.tell?.({ target: `${applied.id}@${applied.version}` });
       return applied;
     }),
-    implement(deletePackage, async (input, { beginChange }) =>
-      (await load()).packages.delete(input, beginChange),
-    ),
+    implement(deletePackage, async (input, call) => (await load()).packages.delete(input, call)),
     implement(restorePackage, async ({ definition }, call) =>
       (await load()).backup.restorePackage(definition, call),
     ),

@@ -1,14 +1,14 @@
 import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
-import type { CallOrigin } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import type { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AppliedPackage, PackageSummary, PackageView } from "../contract/packages.ts";
 import { parseFile } from "./format/file.ts";
 import type { Package } from "./model.ts";
 import { findPackage, requireUnused, usersOf, versionsOf } from "./package-rules.ts";
-import type { PackageStore } from "./package-store.ts";
+import { type PackageStore, packageOf } from "./package-store.ts";
+import type { PackageVersion } from "./package-versions.ts";
 import { requireRoom } from "./quota.ts";
-import type { Signer } from "./record-content.ts";
 import type { Deployments } from "./revisions.ts";
 import { packageSummary, packageView } from "./views.ts";
 
@@ -18,8 +18,6 @@ export interface PackageApiComponents extends Pick<SignedCollectionComponents, "
   /** Shared with deployments, so that a package is not deleted while it is being deployed. */
   readonly changes: SerialQueue;
 }
-
-type Caller = Pick<CallOrigin, "beginChange"> & Signer;
 
 interface Selection {
   readonly id: string;
@@ -49,7 +47,7 @@ export class PackageApi {
 
   async apply(
     { dryRun, source }: { readonly source: string; readonly dryRun: boolean },
-    call: Caller,
+    call: CallContext,
   ): Promise<AppliedPackage & { warnings: string[] }> {
     const { deployments, packageStore } = this.#components;
     const packages = await packageStore.all();
@@ -66,7 +64,7 @@ export class PackageApi {
     return { ...applied, warnings };
   }
 
-  store(added: Package, call: Caller, { dryRun } = { dryRun: false }): Promise<AppliedPackage> {
+  store(added: Package, call: CallContext, { dryRun } = { dryRun: false }): Promise<AppliedPackage> {
     const { changes, packageStore } = this.#components;
     return changes.run(async () => {
       const applied = await packageStore.check(added);
@@ -78,15 +76,31 @@ export class PackageApi {
     });
   }
 
-  delete({ id, version }: Selection, beginChange?: CallOrigin["beginChange"]): Promise<void> {
-    const { changes, deployments, packageStore } = this.#components;
+  delete(selection: Selection, call: CallContext): Promise<void> {
+    const { changes, packageStore } = this.#components;
     return changes.run(async () => {
-      const packages = await packageStore.all();
-      const found = findPackage(packages, id, version);
-      const deleted = version === undefined ? versionsOf(packages, id) : [found];
-      requireUnused(deleted, packages, deployments.all());
-      beginChange?.();
-      await packageStore.delete(deleted);
+      const deleted = await this.checkDeletion(selection);
+      call.beginChange?.();
+      await packageStore.delete(deleted, call);
     });
+  }
+
+  /** @throws MeshError if it is malformed, lacks a dependency, or does not fit */
+  async check(spec: PackageVersion): Promise<PackageVersion> {
+    const added = packageOf(spec);
+    const { change } = await this.#components.packageStore.check(added);
+    if (change !== "unchanged")
+      requireRoom(this.#components, new Map([[`The package ${added.name}`, added]]));
+    return spec;
+  }
+
+  /** @returns the selected versions @throws MeshError NOT_FOUND; FAILED_PRECONDITION if one is in use */
+  async checkDeletion({ id, version }: Selection): Promise<readonly Package[]> {
+    const { deployments, packageStore } = this.#components;
+    const packages = await packageStore.all();
+    const found = findPackage(packages, id, version);
+    const deleted = version === undefined ? versionsOf(packages, id) : [found];
+    requireUnused(deleted, packages, deployments.all());
+    return deleted;
   }
 }

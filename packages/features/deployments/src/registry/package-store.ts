@@ -1,34 +1,34 @@
 import { canonicalJson } from "@pi-controller/document";
-import type * as z from "zod";
+import type { Stored } from "@pi-controller/feature/resources";
+import type { CallContext } from "@pi-controller/procedures";
+import { parseInput } from "@pi-controller/schema";
 import type { AppliedPackage } from "../contract/packages.ts";
-import type { DeploymentsContext } from "../ports.ts";
 import { type Package, packageSchema } from "./model.ts";
-import { dependencyText, requireDependencies } from "./package-rules.ts";
-import { authorShape, contentReader, type Signer, textOf } from "./record-content.ts";
-import type { SignedRecord } from "./records.ts";
-import type { SignedRegistry } from "./signed-registry.ts";
+import { requireDependencies } from "./package-rules.ts";
+import type { PackageVersion, PackageVersions } from "./package-versions.ts";
 
-const storedPackageSchema = packageSchema.extend(authorShape);
-export type StoredPackage = z.infer<typeof storedPackageSchema>;
+export type StoredPackage = Package & { readonly createdBy: string; readonly createdAtMs: number };
 
-export interface PackageStoreComponents extends Pick<DeploymentsContext, "logger" | "now"> {
-  readonly signed: Pick<SignedRegistry, "packages">;
-}
-
-/** Reads and writes the signed packages in the mesh document. Deployments have their own copies, so nothing here changes what runs. */
+/** Reads and writes the definitions of packages. Deployments have their own copies, so nothing here changes what runs. */
 export class PackageStore {
-  readonly #components: PackageStoreComponents;
-  readonly #contentOf: (record: SignedRecord) => StoredPackage | undefined;
+  readonly #versions: PackageVersions;
+  readonly #parsed = new WeakMap<object, Package | undefined>();
 
-  constructor(components: PackageStoreComponents) {
-    this.#components = components;
-    this.#contentOf = contentReader(storedPackageSchema, components.logger);
+  constructor(versions: PackageVersions) {
+    this.#versions = versions;
   }
 
-  /** Every version of every package. */
+  /** Every version of every package that this release can read. */
   async all(): Promise<StoredPackage[]> {
-    const { inEffect } = await this.#components.signed.packages.read();
-    return inEffect.flatMap((record) => this.#contentOf(record) ?? []);
+    await this.#versions.log.adopt();
+    return this.#versions.all().flatMap((stored) => this.#read(stored) ?? []);
+  }
+
+  /** The characters that they take in the mesh document. */
+  length(): number {
+    return this.#versions
+      .all()
+      .reduce((sum, { signature, spec }) => sum + signature.length + JSON.stringify(spec).length, 0);
   }
 
   /** @returns what `put` would change @throws MeshError as `requireDependencies` */
@@ -42,19 +42,40 @@ export class PackageStore {
     return { id, version, change: isSame ? "unchanged" : "updated" };
   }
 
-  /** @throws MeshError as `SignedCollection.put` */
-  put(added: Package, { requester, signIntent }: Signer): Promise<void> {
-    const author = { createdBy: requester.userName, createdAtMs: Math.round(this.#components.now()) };
-    const text = textOf(storedPackageSchema, { ...added, ...author });
-    return this.#components.signed.packages.put({ text }, { signIntent });
+  /** @throws MeshError as `ResourceStore.edit` */
+  put({ name: id, version, ...definition }: Package, call: CallContext): Promise<void> {
+    return this.#versions.save({ id, version, definition }, asStepOf(call));
   }
 
-  async delete(versions: readonly StoredPackage[]): Promise<void> {
-    const { packages } = this.#components.signed;
-    await Promise.all(versions.map((each) => packages.delete(dependencyText(each))));
+  async delete(versions: readonly Package[], call: CallContext): Promise<void> {
+    for (const { name: id, version } of versions)
+      await this.#versions.delete(this.#versions.kind.nameOf({ id, version }), asStepOf(call));
   }
+
+  #read({ changedAt, changedBy, spec }: Stored<PackageVersion>): StoredPackage | undefined {
+    const { definition, id: name, version } = spec;
+    if (!this.#parsed.has(definition))
+      this.#parsed.set(definition, packageSchema.safeParse({ ...definition, name, version }).data);
+    const content = this.#parsed.get(definition);
+    return content && { ...content, createdBy: changedBy, createdAtMs: Date.parse(changedAt) };
+  }
+}
+
+/** @throws MeshError INVALID_ARGUMENT */
+export function packageOf({ definition, id: name, version }: PackageVersion): Package {
+  return parseInput(packageSchema, { ...definition, name, version }, "package");
 }
 
 export function contentOf({ createdAtMs: _at, createdBy: _by, ...content }: StoredPackage): Package {
   return content;
+}
+
+/** The request has already begun its change, and its revision is not that of a package. */
+function asStepOf({
+  beginChange: _begin,
+  ifMatch: _ifMatch,
+  tell: _tell,
+  ...call
+}: CallContext): CallContext {
+  return call;
 }

@@ -1,5 +1,6 @@
 import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { MeshError } from "@pi-controller/schema";
+import type { PackageStore } from "./package-store.ts";
 import { SIGNED_COLLECTIONS } from "./records.ts";
 
 /** A record of the mesh document holds 64 Ki characters, including the signature. */
@@ -14,13 +15,16 @@ export const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
  * @throws MeshError INVALID_ARGUMENT if one is too large; RESOURCE_EXHAUSTED if the registry is full
  */
 export function requireRoom(
-  { documents }: Pick<SignedCollectionComponents, "documents">,
+  {
+    documents,
+    packageStore,
+  }: Pick<SignedCollectionComponents, "documents"> & { readonly packageStore: Pick<PackageStore, "length"> },
   added: ReadonlyMap<string, object>,
 ): void {
   if (added.size === 0) return;
   let total = SIGNED_COLLECTIONS.flatMap((collection) => documents.mesh.collection(collection).all()).reduce(
     (sum, { signature, text }) => sum + signature.length + text.length,
-    0,
+    packageStore.length(),
   );
   for (const [name, value] of added) {
     // The record holds the JSON text as a string, which escapes it once more.

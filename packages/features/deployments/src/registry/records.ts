@@ -1,4 +1,4 @@
-// How packages and deployments are kept in the mesh document. Every peer loads this file, so it parses no definitions.
+// How deployments are kept in the mesh document. Every peer loads this file, so it parses no definitions.
 import { type CollectionDefinition, type Documents, defineCollection } from "@pi-controller/document";
 import type { Access } from "@pi-controller/schema";
 import * as z from "zod";
@@ -30,8 +30,6 @@ function registryCollection(name: string, right: Access): RegistryCollection {
   };
 }
 
-/** By `NAME@VERSION`. */
-export const packagesCollection = registryCollection("packages", { verb: "create", resource: "packages" });
 /** By `NAME/NUMBER/ID`, so that every node sees both of two concurrent revisions, and picks the same one. */
 export const revisionsCollection = registryCollection("deployment-revisions", {
   verb: "create",
@@ -43,7 +41,7 @@ export const deletionsCollection = registryCollection("deployment-deletions", {
   resource: "deployments",
 });
 
-export const SIGNED_COLLECTIONS = [packagesCollection, revisionsCollection, deletionsCollection];
+export const SIGNED_COLLECTIONS = [revisionsCollection, deletionsCollection];
 
 /** Whether the mesh has a deployment, verified or not. */
 export function hasDeployments({ mesh }: Pick<Documents, "mesh">): boolean {

@@ -2,7 +2,8 @@
 
 import type { Collection, Transaction } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
-import { TestSignatures } from "@pi-controller/feature/testing";
+import type { ResourceContext } from "@pi-controller/feature/resources";
+import { MemoryEdits, TestSignatures } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { SerialQueue, seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -15,6 +16,7 @@ import { DeploymentStore } from "./deployment-store.ts";
 import type { DeploymentRequest } from "./model.ts";
 import { PackageApi } from "./package-api.ts";
 import { PackageStore } from "./package-store.ts";
+import { createPackageVersions } from "./package-versions.ts";
 import { type SignedRecord } from "./records.ts";
 import { createSignedRegistry } from "./signed-registry.ts";
 
@@ -28,7 +30,12 @@ export function userWith(...rights: string[]): CallContext {
   return users.signer(name);
 }
 
-export const admin = userWith("create packages", "create deployments", "delete deployments");
+export const admin = userWith(
+  "create packages",
+  "delete packages",
+  "create deployments",
+  "delete deployments",
+);
 export const app = (version: number, more = "") =>
   `name: hello\nversion: ${version}\nimage: hello:${version}\n${more}`;
 
@@ -71,7 +78,12 @@ export async function startNode(collections = new Map<string, Collection<object>
     calls: { call: mock() },
   };
   const context = { ...peer, signed: createSignedRegistry(peer) };
-  for (const records of [context.signed.revisions, context.signed.deletions]) {
+  const nodes = { self: "node-a-0000", all: () => [] };
+  const versions = createPackageVersions(
+    { ...peer, nodes, ownEdits: new MemoryEdits() } as unknown as ResourceContext,
+    async (): Promise<PackageApi> => apis.packages,
+  );
+  for (const records of [context.signed.revisions, context.signed.deletions, versions.log]) {
     await records.start();
     onTestFinished(() => records.stop());
   }
@@ -81,12 +93,12 @@ export async function startNode(collections = new Map<string, Collection<object>
   const components = {
     ...context,
     deployments: store,
-    packageStore: new PackageStore(context),
+    packageStore: new PackageStore(versions),
     changes: new SerialQueue(),
     planner: { plan: async ({ request }: { request: DeploymentRequest }) => planOf(request) },
     statusReader: { reports: () => reports },
     events: { emit: mock() },
-    nodes: { self: "node-a-0000" },
+    nodes,
     endGrants: async (name: string) => void endedGrants.push(name),
   };
   const apis = { packages: new PackageApi(components), deployments: new DeploymentApi(components) };
@@ -98,6 +110,7 @@ export async function startNode(collections = new Map<string, Collection<object>
     endedGrants,
     reports,
     store,
+    versions,
     backup: new RegistryBackup(components, apis),
     records: collection<SignedRecord>,
     upload: (source: string) => apis.packages.apply({ source, dryRun: false }, admin),

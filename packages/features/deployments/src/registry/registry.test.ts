@@ -1,17 +1,13 @@
 // Packages and deployments through their APIs, on a mesh document in memory.
 
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import { undo } from "@pi-controller/feature/resources";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { historyRows } from "../contract/deployments.ts";
 import { restorePackage, savedSchema } from "./backup-format.ts";
 import { type Entry, revisionsToKeep } from "./history.ts";
 import { RecordWatch } from "./record-watch.ts";
-import {
-  deletionsCollection,
-  packagesCollection,
-  revisionsCollection,
-  type SignedRecord,
-} from "./records.ts";
+import { deletionsCollection, revisionsCollection, type SignedRecord } from "./records.ts";
 import { admin, app, startNode, users, userWith } from "./registry.fixture.ts";
 import type { Revision } from "./revisions.ts";
 
@@ -23,9 +19,9 @@ describe("packages", () => {
       changes.push((await upload(source)).change);
     expect(changes).toEqual(["created", "created", "unchanged", "updated"]);
     expect(await packages.list()).toMatchObject([{ id: "hello", version: "10", versions: ["9", "10"] }]);
-    await packages.delete({ id: "hello", version: "10" });
+    await packages.delete({ id: "hello", version: "10" }, admin);
     expect(await packages.get({ id: "hello" })).toMatchObject({ version: "9", functions: [{ port: 81 }] });
-    await packages.delete({ id: "hello" });
+    await packages.delete({ id: "hello" }, admin);
     await expect(packages.get({ id: "hello" })).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
@@ -35,39 +31,45 @@ describe("packages", () => {
     await expect(upload(shop)).rejects.toThrow("not stored yet: hello");
     for (const source of [app(1), app(2), shop]) await upload(source);
     await expect(upload(app(3, "dependencies: [shop]"))).rejects.toThrow("has a circular dependency");
-    await packages.delete({ id: "hello", version: "1" });
-    await expect(packages.delete({ id: "hello", version: "2" })).rejects.toThrow("depend on it: shop@latest");
+    await packages.delete({ id: "hello", version: "1" }, admin);
+    await expect(packages.delete({ id: "hello", version: "2" }, admin)).rejects.toThrow(
+      "depend on it: shop@latest",
+    );
   });
 
   it("cannot be deleted while deployed, and replacing one leaves deployments unchanged", async () => {
     const { apply, deployments, packages, upload } = await startNode();
     await apply(app(1));
-    await expect(packages.delete({ id: "hello" })).rejects.toThrow("These apps use the package: hello");
+    await expect(packages.delete({ id: "hello" }, admin)).rejects.toThrow(
+      "These apps use the package: hello",
+    );
     expect((await upload(app(1, "port: 81"))).warnings).toEqual([expect.stringContaining("earlier content")]);
     expect(deployments.get("hello").functions).toMatchObject([{ port: 80 }]);
   });
 
-  it("count once toward the registry's limit", async () => {
-    const { records, upload } = await startNode();
-    await records(packagesCollection).put("filler", { text: "x".repeat(3.9 * 2 ** 20), signature: "" });
-    await expect(upload(app(1))).resolves.toBeDefined();
+  it("cannot be deleted by an undo while deployed", async () => {
+    const { apply, versions } = await startNode();
+    await apply(app(1));
+    await expect(undo(versions, { name: "hello/1" }, admin)).rejects.toThrow("These apps use the package");
   });
 
-  it("take little more of the mesh document than their own size", async () => {
+  it("count toward the registry's limit", async () => {
     const { records, upload } = await startNode();
-    const env = Array.from({ length: 50 }, (_, index) => `  V${index}: ${"x".repeat(1_000)}`).join("\n");
-    for (let index = 0; index < 30; index++)
-      await upload(`name: big${index}\nimage: big\nport: 80\nenv:\n${env}`);
-    const notes = records({ ...packagesCollection, name: "edits-packages" }).all();
-    expect(JSON.stringify(notes).length).toBeLessThan(1.1 * 2 ** 20);
+    await records(revisionsCollection).put("filler", {
+      text: "x".repeat(4 * 2 ** 20 - 3_000),
+      signature: "",
+    });
+    const large = (version: number) => app(version, `env:\n  A: ${"x".repeat(1_500)}`);
+    await upload(large(1));
+    await expect(upload(large(2))).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
   });
 
   it("are refused when the registry is full, but can still be deleted", async () => {
     const { packages, records, upload } = await startNode();
     await upload(app(1));
-    await records(packagesCollection).put("filler", { text: "x".repeat(4 * 2 ** 20), signature: "" });
+    await records(revisionsCollection).put("filler", { text: "x".repeat(4 * 2 ** 20), signature: "" });
     await expect(upload(app(2))).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
-    await packages.delete({ id: "hello" });
+    await packages.delete({ id: "hello" }, admin);
   });
 });
 

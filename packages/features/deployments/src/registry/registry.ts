@@ -8,7 +8,7 @@ import { DeploymentApi } from "./deployment-api.ts";
 import type { DeploymentStore } from "./deployment-store.ts";
 import { PackageApi } from "./package-api.ts";
 import { PackageStore } from "./package-store.ts";
-import type { SignedRegistry } from "./signed-registry.ts";
+import type { PackageVersions } from "./package-versions.ts";
 
 const MAX_WAITING_CHANGES = 256;
 
@@ -20,11 +20,14 @@ export interface Registry {
 }
 
 export function createRegistry(
-  shared: DeploymentsComponents & { readonly deployments: DeploymentStore; readonly signed: SignedRegistry },
+  shared: DeploymentsComponents & {
+    readonly deployments: DeploymentStore;
+    readonly packages: PackageVersions;
+  },
 ): Registry {
   const components = {
     ...shared,
-    packageStore: new PackageStore(shared),
+    packageStore: new PackageStore(shared.packages),
     planner: new Planner(shared),
     statusReader: new StatusReader(shared),
     changes: new SerialQueue({

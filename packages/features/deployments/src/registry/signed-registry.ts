@@ -2,22 +2,16 @@
 import { hash } from "node:crypto";
 import {
   SignedCollection,
+  type SignedCollectionComponents,
   type SignedCollectionOptions,
   type SignedValues,
 } from "@pi-controller/feature/signed-collection";
-import {
-  TrackedCollection,
-  type TrackedCollectionComponents,
-} from "@pi-controller/feature/tracked-collection";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { deleteDeployment } from "../contract/deployments.ts";
-import { deletePackage } from "../contract/packages.ts";
 import type { DeploymentsContext } from "../ports.ts";
-import { restorePackage } from "./backup-format.ts";
 import {
   deletionsCollection,
-  packagesCollection,
   type RegistryCollection,
   revisionsCollection,
   type SignedRecord,
@@ -26,7 +20,6 @@ import {
 /** Clusters are assumed to have carried out a deletion of this age. */
 const DELETION_APPLIED_WITHIN_MS = 30 * 24 * 3_600_000;
 
-const packageHeaderSchema = z.looseObject({ name: z.string().max(256), version: z.string().max(256) });
 const entryHeaderSchema = z.object({
   name: z.string().max(256),
   number: z.int(),
@@ -37,14 +30,13 @@ const entryHeaderSchema = z.object({
   deletesVolumes: z.boolean().optional(),
 });
 
-type Components = TrackedCollectionComponents & Pick<DeploymentsContext, "calls">;
+type Components = SignedCollectionComponents & Pick<DeploymentsContext, "calls" | "now">;
 
 /** The identifying fields of a record, with the record itself. `contentReader` parses the rest. */
 export type Header<Fields = unknown> = Fields & { readonly record: SignedRecord };
 export type EntryHeader = Header<z.infer<typeof entryHeaderSchema>>;
 
 export interface SignedRegistry {
-  readonly packages: TrackedCollection<SignedRecord>;
   readonly revisions: SignedCollection<SignedRecord, EntryHeader>;
   readonly deletions: SignedCollection<SignedRecord, EntryHeader>;
 }
@@ -79,39 +71,7 @@ export function createSignedRegistry(components: Components): SignedRegistry {
       return now() - createdAtMs > DELETION_APPLIED_WITHIN_MS;
     },
   });
-  return { packages: createPackages(components), revisions, deletions };
-}
-
-function createPackages(components: Components): SignedRegistry["packages"] {
-  const { calls } = components;
-  const { collection, digestOf, whenLapsed } = storageOf(packagesCollection, packageHeaderSchema);
-  const contentOf = ({ text }: SignedRecord) => {
-    const stored = packageHeaderSchema.safeParse(parseJson(text)).data ?? { name: "", version: "" };
-    const { createdAtMs: _at, createdBy: _by, ...content } = stored;
-    return content;
-  };
-  const keyOf = (record: SignedRecord): string => {
-    const { name, version } = contentOf(record);
-    return `${name}@${version}`;
-  };
-  return new TrackedCollection(components, {
-    kind: "package",
-    collection,
-    digestOf,
-    whenLapsed,
-    right: { verb: "create", resource: "packages" },
-    page: "apps",
-    keyOf,
-    describe: (record) => `Package ${keyOf(record)}`,
-    subjectOf: (key) => `the package ${key}`,
-    contentOf,
-    removerOf(record, { inEffect }) {
-      if (!inEffect.includes(record)) return undefined;
-      const { name: id, version } = contentOf(record);
-      return (call) => calls.call(deletePackage, { id, version }, call);
-    },
-    restore: (lost, call) => calls.call(restorePackage, { definition: contentOf(lost) }, call),
-  });
+  return { revisions, deletions };
 }
 
 export function revisionKey({ id, name, number }: Pick<EntryHeader, "id" | "name" | "number">): string {

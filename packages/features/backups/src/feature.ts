@@ -1,5 +1,6 @@
 import { basename, join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { withResources } from "@pi-controller/feature/resources";
 import { afterLoading } from "@pi-controller/feature/state";
 import { type NodeId } from "@pi-controller/schema";
 import type { AuthorityKey } from "@pi-controller/trust";
@@ -40,7 +41,7 @@ export function backupsFeature(
     maintenance.checkSoon();
     clusters.checkSoon();
   };
-  return {
+  return withResources([schedule.store], {
     procedures: [
       ...backupProcedures({ ...context, ...ports, ...modules }),
       ...rekeyingProcedures({ ...context, ...ports, ...modules }, options),
@@ -61,14 +62,10 @@ export function backupsFeature(
     uploads: clusters.uploads,
     signedRecords: [
       deleted.deletions,
-      schedule.records,
       approvals.records,
       { kind: "backup-target-removal", list: async () => (await removals.ifUsed())?.records.list() ?? [] },
     ],
-    conflicts: async () => [
-      ...(await schedule.records.conflicts()),
-      ...((await removals.loaded?.records.conflicts()) ?? []),
-    ],
+    conflicts: async () => (await removals.loaded?.records.conflicts()) ?? [],
     services: [
       deleted.deletions,
       afterLoading([schedule.file], schedule),
@@ -100,7 +97,7 @@ export function backupsFeature(
     isBackup: (sha256) =>
       directory.all().some((record) => record.sha256 === sha256) ||
       clusters.clusterDirectory.all().some(({ file }) => file?.sha256 === sha256),
-  };
+  } satisfies BackupsFeature);
 }
 
 function lazyRecovery(

@@ -90,7 +90,7 @@ export const manifest = defineManifest({
       whenFull: "spill",
       ifLost: "pending removals of backup targets are fetched from the mesh again",
     },
-    /** The schedule that this node has accepted. */
+    /** The unsigned schedule that this node found at its first start. */
     schedule: {
       ...sealed,
       name: "backup-schedule",

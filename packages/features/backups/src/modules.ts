@@ -128,7 +128,7 @@ export function createModules(
 
   const deleted = new DeletedBackups({ ...shared, trust: context.trust, verify });
   const directory = new Directory({ ...shared, deleted });
-  const schedule = new Schedule({ ...shared, trust: context.trust });
+  const schedule = new Schedule({ ...context, meshSync: ports.meshSync });
   const lostNodes = new LostNodes(shared);
   const { signedRestore, ...restoring } = restoreModules(context, ports, directory);
   const finisher = new RestoreFinisher({

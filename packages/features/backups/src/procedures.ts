@@ -36,7 +36,7 @@ export function backupProcedures(components: BackupProceduresComponents): readon
   const { clock, directory, kit, maker, schedule, targets, maintenance } = components;
   return [
     implement(contract.listBackups, (_, { tell }) => {
-      tell?.({ revision: schedule.revision });
+      tell?.({ revision: schedule.store.revisionOf() });
       return listBackups(components);
     }),
     implement(contract.createBackup, async (_, { beginChange, requester }) => {
@@ -54,7 +54,6 @@ export function backupProcedures(components: BackupProceduresComponents): readon
       (await import("./restore-part.ts")).restorePart(components, request, context),
     ),
     ...kitProcedures(components),
-    implement(contract.scheduleBackups, (wanted, context) => schedule.set(wanted, context)),
     ...restoreProcedures(components),
     ...additionProcedures(components),
     implement(restoreTarget, async (saved) => {

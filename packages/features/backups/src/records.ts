@@ -30,26 +30,11 @@ import { emptyIfAbsent } from "./migrations/added-lists.ts";
 /** The key in collections of the mesh document that hold a single record. */
 export const MESH = "mesh";
 
-/** Unsigned, so it can only add backups; see `Schedule`. */
+/** The schedule of a mesh that was restored from a backup. It is unsigned; see `Schedule`. */
 export const scheduleCollection = defineCollection({
   name: "backup-schedule",
   backup: { part: "backups" },
   schema: backupScheduleSchema,
-});
-
-const versionedScheduleSchema = z.object({
-  schedule: backupScheduleSchema,
-  /** The higher one wins, so that nobody can bring back an earlier schedule. */
-  version: z.int().nonnegative(),
-  ...lineageField,
-});
-export type VersionedSchedule = z.infer<typeof versionedScheduleSchema>;
-export const signedScheduleSchema = versionedScheduleSchema.extend({ signature: z.string().max(8_192) });
-export type SignedSchedule = z.infer<typeof signedScheduleSchema>;
-export const signedScheduleCollection = defineCollection({
-  name: "signed-backup-schedule",
-  backup: { part: "backups" },
-  schema: signedScheduleSchema,
 });
 
 /** A backup: key `backups/<id>` of the document of the node that made it. */

@@ -1,188 +1,107 @@
-import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { canonicalJson, type Documents } from "@pi-controller/document";
-import type { MeshContext } from "@pi-controller/feature";
-import type { Signer } from "@pi-controller/feature/signing";
-import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
-import {
-  VersionedCollection,
-  type VersionedCollectionComponents,
-} from "@pi-controller/feature/versioned-collection";
-import type { CallContext } from "@pi-controller/procedures";
+import type { Collection, Documents } from "@pi-controller/document";
+import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
+import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { Service } from "@pi-controller/runtime";
-import { MeshError } from "@pi-controller/schema";
-import { type BackupSchedule, scheduleBackups } from "./contract/index.ts";
-import type { BackupNodes } from "./ports.ts";
-import {
-  MESH,
-  type SignedSchedule,
-  scheduleCollection,
-  signedScheduleCollection,
-  signedScheduleSchema,
-  type VersionedSchedule,
-} from "./records.ts";
+import * as z from "zod";
+import { type BackupSchedule, backupSchedule, backupScheduleSchema } from "./contract/index.ts";
+import { formerSchedule } from "./migrations/schedule.ts";
+import { MESH, scheduleCollection } from "./records.ts";
 import type { BackupsState } from "./state.ts";
 
 const defaultSchedule: BackupSchedule = { everyHours: 24, keep: 14 };
 
-export const scheduleFormat: StateFormat<SignedSchedule, StateMap<SignedSchedule>> = stateMap(
-  signedScheduleSchema,
-);
+export const scheduleFormat = stateMap(z.object({ schedule: backupScheduleSchema }));
 
-export interface ScheduleComponents extends VersionedCollectionComponents, Pick<MeshContext, "calls"> {
-  readonly documents: Pick<Documents, "mesh">;
+export interface ScheduleComponents extends ResourceContext {
   readonly meshSync: Pick<Documents, "synced" | "wasLost">;
-  readonly nodes: Pick<BackupNodes, "all">;
   readonly state: BackupsState;
 }
 
 /**
- * When the mesh is backed up. Any member can write to the mesh document, so each node follows the latest schedule that a
- * user has signed, and keeps it in a file of its own. The unsigned record, which a restore and logins that cannot sign use, can only add backups.
+ * When the mesh is backed up. A restore writes the schedule before any user can sign it. So until the first edit, each node
+ * follows the unsigned one that it has found at its first start. Whatever else it cannot verify can only add backups.
  */
 export class Schedule implements Service {
   readonly name = "backup schedule";
-  readonly records: VersionedCollection<SignedSchedule>;
-  /** Start this service with `afterLoading`. */
-  readonly file: StateMap<SignedSchedule>;
+  readonly store: ResourceStore<BackupSchedule>;
+  /** Has the schedule of the first start. Start this service with `afterLoading`. */
+  readonly file: StateMap<{ schedule: BackupSchedule }>;
   readonly #components: ScheduleComponents;
-  /** Version 0 is unsigned: it is the schedule that this node found at its first start. */
-  #accepted: SignedSchedule = { schedule: defaultSchedule, version: 0, signature: "" };
+  #first = defaultSchedule;
 
   constructor(components: ScheduleComponents) {
     this.#components = components;
     this.file = components.state.open("schedule", scheduleFormat);
-    this.records = new VersionedCollection(components, {
-      kind: "backup-schedule",
-      collection: signedScheduleCollection,
-      copy: {
-        all: () => [this.#accepted],
-        get: () => this.#accepted,
-        put: (_key, next) => this.#accept(next),
-      },
-      digestOf: scheduleDigest,
-      keyOf: () => MESH,
-      rightsOf: () => [{ verb: "update", resource: "backups" }],
-      isDeletion: ({ schedule }) => isDeepStrictEqual(schedule, defaultSchedule),
-      describe: ({ schedule: { everyHours, keep } }) =>
+    this.store = new ResourceStore(components, backupSchedule, {
+      current: ({ spec }) => this.#withUnsigned(spec),
+      isCautious: (schedule = defaultSchedule, before = this.current()) =>
+        !isDeepStrictEqual(schedule, before) && isDeepStrictEqual(safestOf(schedule, before), schedule),
+      afterEdit: () => this.#unsigned.delete(MESH),
+      describe: ({ everyHours, keep }) =>
         `Backup schedule (${everyHours === null ? "off" : `every ${everyHours} h`}, keep ${keep})`,
-      removerOf: () => (call) => components.calls.call(scheduleBackups, defaultSchedule, call),
-      conflicts: {
-        contentOf: ({ schedule }) => schedule,
-        isDefault: () => true,
-        pageOf: () => "backups",
-        restorerOf:
-          ({ schedule }) =>
-          (call) =>
-            components.calls.call(scheduleBackups, schedule, call),
-      },
-      onReconciled: () => this.#replaceLostUnsigned(),
+      // Every backup has it, beside the parts.
+      backup: false,
+      formerly: formerSchedule,
     });
   }
 
   async start(): Promise<void> {
     const { meshSync } = this.#components;
     const stored = this.file.get(MESH);
-    if (stored === undefined) {
+    if (stored !== undefined) this.#first = stored.schedule;
+    else {
       await this.#adoptUnsigned();
       // A node that has just joined has an empty document until its first sync.
       if (meshSync.wasLost) void meshSync.synced.then(() => this.#adoptUnsigned());
-    } else this.#accepted = stored;
-    await this.records.adopt();
-    await this.records.start();
+    }
   }
 
   async stop(): Promise<void> {
-    await this.records.stop();
     await this.file.settled();
   }
 
   current(): BackupSchedule {
-    const { schedule } = this.#accepted;
-    return safestOf(schedule, this.#unsigned() ?? schedule);
-  }
-
-  get revision(): string {
-    return this.records.revisionOf(MESH);
-  }
-
-  /**
-   * @throws MeshError PERMISSION_DENIED if a login that cannot sign asks for fewer backups, and there are other members;
-   *   FAILED_PRECONDITION for a stale revision
-   */
-  async set(
-    schedule: BackupSchedule,
-    author: Pick<CallContext, "ifMatch" | "tell"> & Signer,
-  ): Promise<BackupSchedule> {
-    const { documents, nodes } = this.#components;
-    await this.file.load();
-    this.records.requireRevision(MESH, "The backup schedule", author);
-    const isAlone = nodes.all().length === 1;
-    const onlyAdds = canonicalJson(safestOf(this.#accepted.schedule, schedule)) === canonicalJson(schedule);
-    const isCautious = onlyAdds && !isDeepStrictEqual(schedule, this.#accepted.schedule);
-    const next = { schedule, version: this.records.newVersion(MESH, { isCautious }) };
-    const signed = await this.records.sign(next, author).catch((error: unknown) => {
-      if (error instanceof MeshError && (isAlone || onlyAdds)) return undefined;
-      throw error;
-    });
-    await documents.mesh.transact((transaction) => {
-      transaction.put(scheduleCollection, MESH, schedule);
-      if (signed !== undefined) transaction.put(signedScheduleCollection, MESH, signed);
-    });
-    if (signed !== undefined || isAlone) await this.records.keep(signed ?? { ...next, signature: "" });
-    author.tell?.({ revision: this.revision });
-    return schedule;
+    const chosen = this.store.find()?.spec ?? (this.#wasEdited() ? defaultSchedule : this.#first);
+    return safestOf(this.#withUnsigned(chosen), ...this.store.unverified().map(({ spec }) => spec));
   }
 
   /** Adopts the schedule from a backup, unless a user has set one since. */
   async restore(schedule: BackupSchedule): Promise<void> {
     await this.file.load();
-    if (this.#accepted.version > 0) return;
-    await this.#components.documents.mesh.collection(scheduleCollection).put(MESH, schedule);
+    if (this.#wasEdited()) return;
+    await this.#unsigned.put(MESH, schedule);
     await this.#adoptUnsigned();
   }
 
-  #unsigned(): BackupSchedule | undefined {
-    return this.#components.documents.mesh.collection(scheduleCollection).get(MESH);
+  #withUnsigned(schedule: BackupSchedule): BackupSchedule {
+    return safestOf(schedule, this.#unsigned.get(MESH) ?? schedule);
   }
 
-  /** The document may have kept the unsigned copy of a lost edit, which would go on adding backups to the winner. */
-  async #replaceLostUnsigned(): Promise<void> {
-    const { schedule, version } = this.#accepted;
-    const unsigned = this.#unsigned();
-    if (isDeepStrictEqual(unsigned, schedule) || this.records.unverifiedAt(MESH) !== undefined) return;
-    const isLost = this.records.lost
-      .open()
-      .some(({ record }) => record.version <= version && isDeepStrictEqual(record.schedule, unsigned));
-    if (isLost) await this.#components.documents.mesh.collection(scheduleCollection).put(MESH, schedule);
+  get #unsigned(): Collection<BackupSchedule> {
+    return this.#components.documents.mesh.collection(scheduleCollection);
   }
 
-  #adoptUnsigned(): Promise<void> {
-    return this.#accept({ schedule: this.#unsigned() ?? defaultSchedule, version: 0, signature: "" });
+  #wasEdited(): boolean {
+    return this.store.log.ids().length > 0;
   }
 
-  /** Ignores an older version. Never rejects. */
-  async #accept(next: SignedSchedule): Promise<void> {
-    if (next.version < this.#accepted.version) return;
-    this.#accepted = next;
+  /** Never rejects. */
+  async #adoptUnsigned(): Promise<void> {
+    this.#first = this.#unsigned.get(MESH) ?? defaultSchedule;
     try {
-      await this.file.update(MESH, (stored) => (isDeepStrictEqual(stored, next) ? stored : next));
+      await this.file.set(MESH, { schedule: this.#first });
     } catch (error) {
       this.#components.logger.warn({ error }, "Could not save the backup schedule");
     }
   }
 }
 
-/** The shorter interval and the larger number of backups. */
-function safestOf(one: BackupSchedule, other: BackupSchedule): BackupSchedule {
-  const intervals = [one.everyHours, other.everyHours].filter((hours) => hours !== null);
+/** The shortest interval and the largest number of backups. */
+function safestOf(...schedules: readonly BackupSchedule[]): BackupSchedule {
+  const intervals = schedules.flatMap(({ everyHours }) => everyHours ?? []);
   return {
     everyHours: intervals.length === 0 ? null : Math.min(...intervals),
-    keep: Math.max(one.keep, other.keep),
+    keep: Math.max(...schedules.map(({ keep }) => keep)),
   };
-}
-
-/** @returns the SHA-256 that the user signs, in hexadecimal */
-function scheduleDigest({ schedule, version }: VersionedSchedule): string {
-  return hash("sha256", canonicalJson({ kind: "backup schedule", schedule, version }));
 }

@@ -10,6 +10,7 @@ import {
 import type * as z from "zod";
 import {
   addBackupTarget,
+  backupSchedule,
   confirmKit,
   createBackup,
   createKit,
@@ -76,6 +77,8 @@ export const cli: FeatureCli = {
     }),
     command(confirmKit, { timeoutMs: KIT_TIMEOUT_MS, text: async () => "The kit is confirmed\n" }),
     command(scheduleBackups, { name: "backups set-schedule", example: "24h 14" }),
+    command(backupSchedule.procedures.history, { name: "backups schedule-history" }),
+    command(backupSchedule.procedures.undo, { name: "backups undo-schedule" }),
     command(downloadBackup, { example: `${SAMPLE_ULID} > home.age` }),
     command(downloadClusterBackup, { example: `${SAMPLE_ULID} > lab.age` }),
     command(uploadClusterBackup, { example: "lab lab.age", problems: trialProblems }),

@@ -1,5 +1,6 @@
 import { procedure } from "@pi-controller/procedures/contract";
 import { downloadProcedure } from "@pi-controller/procedures/download";
+import { defineResource, setting } from "@pi-controller/procedures/resource";
 import { uploadProcedure } from "@pi-controller/procedures/upload";
 import * as z from "zod";
 import {
@@ -102,17 +103,17 @@ export const confirmKit = procedure({
   http: { method: "POST", path: "/api/v2/backup-kit/confirm" },
 });
 
-export const scheduleBackups = procedure({
-  name: "backups.schedule",
-  summary: "Set how often the mesh is backed up, and how many backups are kept",
-  input: backupScheduleSchema,
-  output: backupScheduleSchema,
-  right: { verb: "update", resource: "backups" },
-  changes: "configuration",
-  effect: "write",
-  isRevised: true,
-  http: { method: "PUT", path: "/api/v2/backup-schedule" },
+export const backupSchedule = defineResource({
+  ...setting({ verb: "list", resource: "backups" }, { verb: "update", resource: "backups" }),
+  kind: "backup-schedule",
+  noun: "backup schedule",
+  page: "backups",
+  spec: backupScheduleSchema,
+  verbs: ["set", "history", "undo"],
+  names: { set: "backups.schedule" },
+  details: { set: { summary: "Set how often the mesh is backed up, and how many backups are kept" } },
 });
+export const scheduleBackups = backupSchedule.procedures.set;
 
 export const replaceLostNode = procedure({
   name: "backups.replace-node",

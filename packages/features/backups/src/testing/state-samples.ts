@@ -59,9 +59,6 @@ export const stateSamples: StateSamples<typeof manifest> = {
     { id: sharedRecord.id, isCancelled: false, savedAt: at, version: 1, signature: "signature" },
     { id: sharedRecord.id, isCancelled: true, savedAt: at, version: 2, signature: "signature" },
   ]),
-  schedule: stateSample(scheduleFormat, [
-    { schedule, version: 0, signature: "" },
-    { schedule: { everyHours: null, keep: 2 }, version: 1, signature: "signature" },
-  ]),
+  schedule: stateSample(scheduleFormat, [{ schedule }, { schedule: { everyHours: null, keep: 2 } }]),
   clusterKeys: stateSample(clusterKeysFormat, [`${"A".repeat(22)}==`, `${"Q".repeat(22)}==`]),
 };

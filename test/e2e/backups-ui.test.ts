@@ -164,7 +164,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await part.getByRole("button", { name: "Show what would change" }).click();
     await part.getByLabel("Your password", { exact: true }).fill(password);
     await part.getByRole("button", { name: "Restore", exact: true }).click();
-    await part.getByText("done. Sun at 03:00").waitFor();
+    await part.getByText("done. Window for Debian's updates: Sun at 03:00").waitFor();
     await part.getByRole("button", { name: "Close" }).last().click();
 
     await page.getByRole("button", { name: "Upload a cluster backup" }).click();

@@ -16,6 +16,7 @@ import * as nodes from "@pi-controller/nodes/migrations/signed-labels";
 import * as rules from "@pi-controller/rules/migrations";
 import { type Clock, ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import type { Manifest } from "@pi-controller/schema";
+import * as upgrades from "@pi-controller/upgrades/migrations";
 import * as views from "@pi-controller/views/migrations";
 import * as workloads from "@pi-controller/workloads/migrations";
 import { ownVault } from "../member/own-seal.ts";
@@ -42,6 +43,7 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
   [manifests.alerts, alerts],
   [manifests.mqtt, mqtt],
   [manifests.backups, backups],
+  [manifests.upgrades, upgrades],
   [manifests.views, views],
   [manifests.roster, nodes],
   [manifests.workloads, workloads],

@@ -7,34 +7,30 @@ import { kindsTestedElsewhere, signedKinds } from "../../support/signed-kinds.ts
 /** One row for each part. The files are in packages/features. */
 const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])[] = [
   ["app", "an app's record", "apps/src/registry/conflicts.test.ts"],
-  ["backup-schedule", "the backup schedule", "backups/src/schedule-conflicts.test.ts"],
-  ["clock-policy", "the clock policy", "nodes/src/mesh-setting.test.ts"],
   ["cluster-template", "a cluster template's password", "clusters/src/templates/conflicts.test.ts"],
-  ["debian-update-window", "the window for Debian's updates", "upgrades/src/debian/window/conflicts.test.ts"],
-  [
-    "deployment-backup-policy",
-    "a deployment's backup policy",
-    "deployments/src/backup/policy-conflicts.test.ts",
-  ],
   ["device-change", "The labels of a device whose node is off", "devices/src/changes/labels.test.ts"],
   ["device-change", "The wiring of a device whose node is off", "devices/src/changes/pending.test.ts"],
   ["job", "a schedule", "jobs/src/conflicts.test.ts"],
-  ["location", "the location", "nodes/src/mesh-setting.test.ts"],
-  ["log-forwarding", "log forwarding", "logs/src/forwarding/conflicts.test.ts"],
-  ["mesh-address", "the virtual address", "mesh-address/src/records.test.ts"],
   ["node-template", "a node template", "templates/src/templates.test.ts"],
-  ["package", "a version of a package", "deployments/src/registry/package-conflicts.test.ts"],
-  ["power-protection", "a protection", "power/src/protections.test.ts"],
   ["rule-change", "a rule", "rules/src/changes/splits.test.ts"],
   ["tablet", "a tablet", "views/src/conflicts.test.ts"],
-  ["time-zone", "the time zone", "nodes/src/mesh-setting.test.ts"],
-  ["update-setting", "the setting for updates", "upgrades/src/updates/conflicts.test.ts"],
   ["view", "a view", "views/src/conflicts.test.ts"],
 ];
 
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It is in the resource store, and runs describeKind": [
+    "backup-schedule",
+    "clock-policy",
+    "debian-update-window",
+    "deployment-backup-policy",
+    "location",
+    "log-forwarding",
+    "mesh-address",
+    "package",
+    "power-protection",
+    "time-zone",
+    "update-setting",
     "alert-channel",
     "mqtt-connection",
     "node-label",

@@ -9,6 +9,8 @@ const UNREAD: Readonly<Record<string, RegExp>> = {
     /\/(metrics|time|wear|doctor)$|^\/(topology|ring)\b|^\/nodes\/.+\/history/,
   "A backup holds only daily history, which the test reads itself": /^\/devices\/.+\/history/,
   "It repeats what each kind's own routes show": /^\/file-items\//,
+  "A backup holds only the present revision of a setting":
+    /^\/(mesh|backup-schedule|log-forwarding|updates|debian-updates|power|packages)\b.*\/history$|\/backup-policy\/history$/,
   "It describes the release": /^\/(inventory|openapi\.json|protos|sensors\/chips)/,
   "It is a step of a login or an enrolment": /^\/(oidc|enrolment|terminal-logins)\//,
   "It is about the recovery itself": /^\/(restore|replacements|old-cards|keys\/replacement)\b|\/file$/,

@@ -52,7 +52,7 @@ export class ZoneFollowers {
   readonly #components: Components;
   readonly #kind: string;
 
-  constructor(components: Components, kind: "job" | "update-window") {
+  constructor(components: Components, kind: "job") {
     this.#components = components;
     this.#kind = kind;
   }

@@ -47,7 +47,10 @@ async function start() {
   };
 }
 
-describeKind(backupSchedule, async () => ({ mesh: (await start()).mesh, specs: [DAILY, HOURLY, NEVER] }));
+describeKind<BackupSchedule>(backupSchedule, async () => ({
+  mesh: (await start()).mesh,
+  specs: [DAILY, HOURLY, NEVER],
+}));
 
 describeFormer(backupSchedule, async () => ({
   mesh: (await start()).mesh,

@@ -67,7 +67,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
         ...context,
         ...ports,
         deployments,
-        packages,
+        versions: packages,
         ownFigures: gateway.ownFigures,
       });
       return loadedRegistry;

@@ -88,9 +88,9 @@ export class VirtualAddressReconciler implements Service {
     return wanted === null ? [] : wanted.peers.filter((peer) => peer !== NOBODY);
   }
 
-  /** Reads the signed record again. The machine is configured in the background, since that can outlast a request. */
-  refresh(): Promise<void> {
-    return this.#read();
+  /** Reads the chosen address again. The machine is configured in the background, since that can outlast a request. */
+  refresh(): void {
+    this.#read();
   }
 
   /** Skips the delay after a failure, whose cause has been fixed. */

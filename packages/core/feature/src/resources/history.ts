@@ -39,13 +39,14 @@ export function historyProcedure<Spec extends object>({
   return implement(historyRequest(kind.kind), ({ id }) => context.ownEdits.history(kind.kind, id));
 }
 
-/** The latest revisions, newest first. @throws MeshError NOT_FOUND if there never was such a resource */
+/** The latest revisions, newest first. @throws MeshError NOT_FOUND if the kind has a key, and there never was such a resource */
 export async function historyOf<Spec extends object>(
   store: ResourceStore<Spec, unknown>,
   name: string,
   call: CallContext,
 ): Promise<Revision<Spec>[]> {
-  return revisionsOf(store, await editsOf(store, name, call));
+  const isUnsetSetting = store.kind.key.length === 0 && store.idOf(name) === undefined;
+  return isUnsetSetting ? [] : revisionsOf(store, await editsOf(store, name, call));
 }
 
 /**

@@ -58,6 +58,10 @@ it("a setting can be read and deleted while it is not set", async () => {
   expect([procedures.delete.name, await read()]).toEqual(["motto.clear", "none"]);
 });
 
+it("a setting that was never set has an empty history", async () => {
+  expect(await (await start()).mesh.call(procedures.history, {})).toEqual({ items: [] });
+});
+
 it("the next edit of a setting removes its old record and notes", async () => {
   const { collection, mesh, putOld, read, save } = await start();
   await putOld("old");

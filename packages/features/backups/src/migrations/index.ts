@@ -9,7 +9,7 @@ import { formerSchedule } from "./schedule.ts";
 export async function migrate({
   ownEdits,
   state,
-}: Pick<ImportContext, "ownEdits"> & MigrationContext<typeof manifest>): Promise<void> {
+}: ImportContext & MigrationContext<typeof manifest>): Promise<void> {
   const file = state.open("schedule", stateMap(z.unknown()));
   await file.load();
   await importOwnCopy(ownEdits, "backup-schedule", formerSchedule, file.values());

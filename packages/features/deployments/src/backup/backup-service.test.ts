@@ -45,6 +45,7 @@ async function startCluster(nowMs = 0) {
         findCluster: () => cluster,
       },
       ownNode: { get: () => ({ cluster, role: self === "agent" ? "agent" : "server" }) },
+      policies: { find: () => undefined },
       membership: { stateOf: () => "alive" },
       deployments: { all: () => [stored], get: () => stored },
       documents: {

@@ -64,13 +64,14 @@ const mayRead = { verb: "get", resource: "deployments" } as const;
 /** It is no part of an app's revisions, so a change starts no rollout. */
 export const dataBackupPolicies = defineResource({
   kind: "backup-policies",
-  noun: "backup policy",
+  noun: "backup setting",
   limit: 2_000,
   page: "apps",
   spec: z.strictObject({ id, ...policyFields }),
   key: ["id"],
   rights: { list: mayRead, get: mayRead, save: DATA_RIGHT, delete: DATA_RIGHT },
   verbs: ["history", "undo"],
+  file: { madeBy: "pictl apps set-backups" },
   details: {
     history: { http: { path: `${path}/backup-policy/history` } },
     undo: { http: { path: `${path}/backup-policy/undo` } },

@@ -82,6 +82,7 @@ export const packageVersions = defineResource({
   key: ["id", "version"],
   rights: { save: { verb: "create", resource: "packages" } },
   verbs: ["history", "undo"],
+  file: { madeBy: "pictl apps packages apply" },
 });
 
 export const listPackages = procedure({

@@ -22,12 +22,12 @@ export interface Registry {
 export function createRegistry(
   shared: DeploymentsComponents & {
     readonly deployments: DeploymentStore;
-    readonly packages: PackageVersions;
+    readonly versions: PackageVersions;
   },
 ): Registry {
   const components = {
     ...shared,
-    packageStore: new PackageStore(shared.packages),
+    packageStore: new PackageStore(shared.versions),
     planner: new Planner(shared),
     statusReader: new StatusReader(shared),
     changes: new SerialQueue({

@@ -39,6 +39,7 @@ import { topCommand } from "./top.ts";
 export const cli: FeatureCli = {
   nouns: {
     clock: "mesh clock",
+    "clock-policy": "mesh clock",
     location: "mesh location",
     replacements: "nodes replacements",
     "time-zone": "mesh time-zone",

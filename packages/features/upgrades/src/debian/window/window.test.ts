@@ -288,6 +288,12 @@ describe("a weekly window", () => {
     expect((await list()).window).toEqual(window);
   });
 
+  it("is left out of backups once its signer is removed as stolen", async () => {
+    const { mesh } = await withWindow(["a"]);
+    mesh.users.removeAsStolen("bob");
+    expect(await mesh.peer("a").features["updates"]?.backupParts?.[0]?.save()).toBeUndefined();
+  });
+
   it("is restored although no node has its labels yet", async () => {
     const { list, mesh } = await withWindow(["a"]);
     await mesh.describe("a", { labels: { room: "shed" } });

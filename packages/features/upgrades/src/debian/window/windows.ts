@@ -15,21 +15,34 @@ export interface SignedWindow extends UpdateWindow {
 }
 
 export function createWindows(context: FeatureContext): Windows {
-  return new ResourceStore(context, debianUpdateWindow, {
+  const windows: Windows = new ResourceStore(context, debianUpdateWindow, {
     // A window lets nodes install packages and restart while nobody is watching.
     isCautious: (window) => window === undefined,
     inReview: "stops",
     current: ({ spec }) => withFormerZone(spec, context.documents.mesh),
     describe: (window) => `Window for Debian's updates: ${describeWindow(window)}`,
     recordKind: "debian-update-window",
-    backup: { name: "debian-updates", description: "The weekly window for Debian's updates" },
+    backup: {
+      name: "debian-updates",
+      description: "The weekly window for Debian's updates",
+      // A restore would sign a window that a thief may have set.
+      async save() {
+        const window = await trusted(windows);
+        return window && { resources: [window.spec], nodeNames: {} };
+      },
+    },
     formerly: formerWindow,
   });
+  return windows;
 }
 
 /** @returns undefined if there is none, or it is up for review */
+async function trusted(windows: Windows): Promise<ReturnType<Windows["find"]>> {
+  return (await windows.isUnderReview()) ? undefined : windows.find();
+}
+
 export async function windowInEffect(windows: Windows): Promise<SignedWindow | undefined> {
-  const window = (await windows.isUnderReview()) ? undefined : windows.find();
+  const window = await trusted(windows);
   const edit = window && windows.latestOf(window.id);
   return window && edit && { ...window.spec, setAt: edit.changedAt, record: edit.record };
 }
@@ -40,7 +53,7 @@ export async function followTimeZone(
   timeZone: string,
   call: CallContext,
 ): Promise<void> {
-  const window = (await windows.isUnderReview()) ? undefined : windows.find();
+  const window = await trusted(windows);
   if (!window?.spec.followsZone || evidence.recallIntent(window.signature).userId !== call.requester.userId)
     return;
   await windows

@@ -51,7 +51,7 @@ export function withLostEdits(source: FormerSource): FormerSource[] {
 }
 
 /**
- * The source, and the deletions in the notes of its `TrackedCollection`. They have no signature, so users are asked about them.
+ * The source, and the deletions in the notes that 0.4.0 kept beside a collection without versions. They have no signature, so users are asked about them.
  * Other notes repeat a record. They are read as the oldest deletions, which have no effect, so that the next edit removes them.
  *
  * @param nameOf gives the resource's name for a key of the collection
@@ -74,7 +74,7 @@ export function withUnsignedDeletions(source: FormerSource, nameOf: (key: string
 }
 
 /**
- * A setting that a `TrackedCollection` had under the key `mesh`.
+ * A setting that was signed without a version, and stored under the key `mesh`.
  *
  * @param options.signedAs the `kind` in its digest, which covered all other fields besides the signature
  * @param options.read makes the edit's content of those fields, if it differs

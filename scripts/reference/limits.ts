@@ -31,7 +31,6 @@ import * as k3s from "../../packages/features/clusters/src/contract/k3s-release.
 import * as manifests from "../../packages/features/clusters/src/contract/k3s-schemas.ts";
 import * as templates from "../../packages/features/clusters/src/contract/template.ts";
 import * as releases from "../../packages/features/clusters/src/releases/release-catalogue.ts";
-import * as templateApi from "../../packages/features/clusters/src/templates/template-api.ts";
 import * as packages from "../../packages/features/deployments/src/contract/packages.ts";
 import * as capacity from "../../packages/features/deployments/src/planning/capacity.ts";
 import * as appFile from "../../packages/features/deployments/src/registry/format/file.ts";
@@ -225,7 +224,7 @@ export const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, 
     ["Nodes or batches that install Debian's updates in one operation", count(debianPlan.MAX_UPDATE_TURNS)],
   ],
   "Clusters and images": [
-    ["Cluster templates", count(templateApi.MAX_TEMPLATES)],
+    ["Cluster templates", count(templates.MAX_TEMPLATES)],
     ["Manifests of a cluster template", count(manifests.MAX_MANIFESTS)],
     ["All manifests of a cluster template together", bytes(templates.MAX_TEMPLATE_BYTES)],
     ["An uploaded K3s file", bytes(k3s.MAX_RELEASE_FILE_BYTES)],

@@ -246,6 +246,8 @@ export class PlayedMesh {
       network: this.#networkAt(node),
       signatures: users.forNode(),
       ownEdits: new MemoryEdits(),
+      membership: { observe: () => () => {} },
+      evidence: { verify: async () => admin.requester },
       trust: this.#trust,
       calls: this,
       events: {
@@ -263,9 +265,11 @@ export class PlayedMesh {
       newId: () => `01KCWQ7M1V${String(++this.#ids).padStart(16, "0")}`,
     };
     const ports = this.#portsAt(name, board, releases);
-    const clusters = clustersFeature(components, ports, { buildDateMs: Date.parse("2026-01-01") });
-    await startAll(clusters.services, new AbortController().signal);
-    cleanup.add(() => stopAll(clusters.services));
+    const context = components as unknown as Parameters<typeof clustersFeature>[0];
+    const clusters = clustersFeature(context, ports, { buildDateMs: Date.parse("2026-01-01") });
+    const services = [...(clusters.storageServices ?? []), ...clusters.services];
+    await startAll(services, new AbortController().signal);
+    cleanup.add(() => stopAll(services));
     const actions = new Map(clusters.actions.map((action) => [action.name, action]));
     const fault = (text: string) => writeFileSync(faultFile, text);
     const setVariables = (more: Readonly<Record<string, string>>) =>
@@ -443,7 +447,7 @@ const admin: CallContext = {
   correlationId: "test",
   idempotencyKey: undefined,
   timeoutMs: 10_000,
-  evidence: () => unused(),
+  evidence: async () => "ada",
   signIntent: async (digest) => `ada/${digest}`,
 };
 

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import * as alerts from "@pi-controller/alerts/migrations";
 import * as backups from "@pi-controller/backups/migrations";
 import { manifests } from "@pi-controller/catalog/manifests";
+import * as clusters from "@pi-controller/clusters/migrations";
 import * as devices from "@pi-controller/devices/migrations";
 import { migrate as migrateDocuments } from "@pi-controller/document/migrations";
 import type { FormerFile, ImportContext, MigrationContext } from "@pi-controller/feature/migration";
@@ -42,6 +43,7 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
   [manifests.rules, rules],
   [manifests.alerts, alerts],
   [manifests.mqtt, mqtt],
+  [manifests.clusters, clusters],
   [manifests.backups, backups],
   [manifests.upgrades, upgrades],
   [manifests.views, views],

@@ -7,7 +7,6 @@ import { kindsTestedElsewhere, signedKinds } from "../../support/signed-kinds.ts
 /** One row for each part. The files are in packages/features. */
 const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])[] = [
   ["app", "an app's record", "apps/src/registry/conflicts.test.ts"],
-  ["cluster-template", "a cluster template's password", "clusters/src/templates/conflicts.test.ts"],
   ["device-change", "The labels of a device whose node is off", "devices/src/changes/labels.test.ts"],
   ["device-change", "The wiring of a device whose node is off", "devices/src/changes/pending.test.ts"],
   ["job", "a schedule", "jobs/src/conflicts.test.ts"],
@@ -32,6 +31,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "time-zone",
     "update-setting",
     "alert-channel",
+    "cluster-template",
     "mqtt-connection",
     "node-label",
     "service-offer",

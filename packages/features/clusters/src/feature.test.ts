@@ -33,6 +33,8 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
     operations: { handle: () => () => {}, plans: () => [] },
     host: { facts },
     roster: { observe: () => () => {} },
+    membership: { observe: () => () => {} },
+    caughtUp: Promise.resolve(),
     state: memoryState(manifest),
     rootClient: () => ({}),
     trust: { view: { revocations: new Map() }, observe: () => () => {} },

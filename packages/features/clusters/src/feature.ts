@@ -40,6 +40,7 @@ import { answerQuestions } from "./steps/answer-questions.ts";
 import { clusterSteps } from "./steps/index.ts";
 import { ingressPortsOf } from "./survey/ingress-ports.ts";
 import { templatesFeature } from "./templates/feature.ts";
+import type { TemplateRecordsComponents } from "./templates/template-records.ts";
 import { clusterDeparture, startUpkeep } from "./upkeep/index.ts";
 
 export interface Clusters
@@ -49,6 +50,7 @@ export interface Clusters
       | "procedures"
       | "actions"
       | "services"
+      | "storageServices"
       | "signedRecords"
       | "conflicts"
       | "backupParts"
@@ -108,6 +110,7 @@ export interface Clusters
 /** Creates and manages K3s clusters on the mesh's nodes. */
 export function clustersFeature(
   context: Omit<ClustersComponents, keyof ClustersPorts | "host"> &
+    Omit<TemplateRecordsComponents, "directory"> &
     Pick<FeatureContext, "host" | "rootClient">,
   ports: ClustersPorts,
   options: ClustersOptions,
@@ -134,6 +137,7 @@ export function clustersFeature(
     actions: clusterSteps(components),
     signedRecords: [notices, ...templates.signedRecords],
     conflicts: templates.conflicts,
+    storageServices: templates.storageServices,
     services: [
       access,
       notices,

@@ -31,11 +31,11 @@ export const manifest = defineManifest({
     ),
   },
   stateFiles: {
-    /** The templates that this node has accepted, with their contents, encrypted. */
+    /** The contents of the templates that this node holds, encrypted. */
     templates: {
       name: "cluster-templates",
       backup: { part: "cluster-templates" },
-      ifLost: "cluster templates are fetched from other nodes again",
+      ifLost: "other nodes hand over the contents of cluster templates again",
       whenFull: "refuse",
       isSealed: true,
     },

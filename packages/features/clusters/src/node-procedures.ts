@@ -1,6 +1,6 @@
 import { hostFactsSchema } from "@pi-controller/hosts/contract";
 import { procedure } from "@pi-controller/procedures/contract";
-import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
+import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterIdSchema } from "./contract/index.ts";
 import { etcdFilesSchema, k3sVolumeSchema, kubeNameSchema } from "./contract/k3s-schemas.ts";
@@ -110,22 +110,6 @@ export const readVolumes = procedure({
   output: z.array(k3sVolumeSchema),
   right: { verb: "get", resource: "clusters", name: "id" },
   at,
-});
-
-/** Any of several rights is enough, so the handler checks them. */
-export const lendTemplate = procedure({
-  name: "clusters.lend-template",
-  summary: "Let nodes fetch a template's contents from this holder for a few minutes",
-  input: z.strictObject({
-    node: nodeIdSchema,
-    digest: sha256Schema,
-    borrowers: z.array(nodeIdSchema).max(1_024),
-    cluster: clusterIdSchema.optional(),
-  }),
-  output: z.null(),
-  right: "authenticated",
-  at,
-  isPart: true,
 });
 
 export const listUnknownNodes = procedure({

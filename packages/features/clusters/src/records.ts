@@ -1,7 +1,5 @@
 import { defineCollection, type ReadonlyDocument } from "@pi-controller/document";
 import { sealedDataSchema } from "@pi-controller/feature/escrow";
-import { lineageField } from "@pi-controller/feature/lineage";
-import { stateMap } from "@pi-controller/feature/state";
 import { hostFactsSchema, k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { peerMethod } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
@@ -31,59 +29,13 @@ import { storedAddedBySchema } from "./migrations/added-by.ts";
 export const clusterKeySchema = z.object({ id: clusterIdSchema, uid: ulidSchema });
 export type ClusterKey = z.infer<typeof clusterKeySchema>;
 
-/** A template: key `cluster-templates/<name>` of the mesh document. It counts only with an admin's signature. */
-export const templateRecordSchema = z.object({
-  name: templateNameSchema,
-  /** The higher one wins. */
-  version: z.int().positive(),
-  description: z.string().max(200),
-  /** The hashes of its contents: the current ones, then earlier ones that clusters still need. Empty once it is deleted. */
-  revisions: z.array(sha256Schema).max(256),
-  secretDigest: sha256Schema.nullable(),
-  updatedAt: timestampSchema,
-  updatedBy: z.string().max(256),
-  signature: z.string().max(8_192),
-  ...lineageField,
-});
-export type TemplateRecord = z.infer<typeof templateRecordSchema>;
-
-export const templatesCollection = defineCollection({
-  name: "cluster-templates",
-  backup: { part: "cluster-templates" },
-  schema: templateRecordSchema,
-});
-
-/** See `SignedRecordSource.kind`. */
-export const TEMPLATE_KIND = "cluster-template";
-
-/** A template's revisions, newest first. Each is compressed, and in base64. */
-export const packedRevisionsSchema = z.array(z.object({ salt: z.string().max(64), packed: z.string() }));
-export type PackedRevision = z.infer<typeof packedRevisionsSchema>[number];
-
-const storedTemplateSchema = z.object({
-  record: templateRecordSchema,
-  secret: packedRevisionsSchema.optional(),
-  lostSecrets: z.array(packedRevisionsSchema).optional(),
-});
-export type StoredTemplate = z.infer<typeof storedTemplateSchema>;
-
-/** A node's own copy of the templates, by name. */
-export const templatesFormat = stateMap(storedTemplateSchema);
+/** The contents of one revision, compressed and in base64. */
+export const packedRevisionSchema = z.object({ salt: z.string().max(64), packed: z.string() });
+export type PackedRevision = z.infer<typeof packedRevisionSchema>;
 
 export const MAX_TEMPLATE_MESSAGE_BYTES = 5 * 1024 ** 2;
-/** The request by which a holder gives a template's contents to another node. */
-export const HAND_OVER_TEMPLATE = "clusters.hand-over-template";
 /** The question by which a running step asks a holder for its template. */
 export const TEMPLATE_QUESTION = "clusters.template-contents";
-
-/** Fetches a template's contents. If they have secrets, a user must first have had them lent to the sender. */
-export const templateContentsMethod = peerMethod({
-  name: "clusters.template",
-  input: z.object({ digest: sha256Schema }),
-  output: packedRevisionsSchema,
-  maxRequestBytes: 256,
-  maxResponseBytes: MAX_TEMPLATE_MESSAGE_BYTES,
-});
 
 /** A template in a backup. */
 export const savedTemplateSchema = z.object({

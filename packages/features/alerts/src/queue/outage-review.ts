@@ -37,7 +37,7 @@ export class OutageReview {
     this.#components = components;
   }
 
-  async run({ id, name }: ChannelRecord, destination: Destination): Promise<Verdict> {
+  async run({ id }: ChannelRecord, destination: Destination): Promise<Verdict> {
     const { ask, clock, nodes, state, transport } = this.#components;
     this.#withdrawFalseOutages(id);
     const missing = state

@@ -1,4 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { sha256Schema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { clusterChangeSchema, clusterIdSchema, templateNameSchema } from "./cluster.ts";
@@ -7,6 +8,7 @@ import { clusterChangeSchema, clusterIdSchema, templateNameSchema } from "./clus
 export const NO_TEMPLATE = "none";
 /** For all manifests of a template. That of cert-manager has 1 MB. */
 export const MAX_TEMPLATE_BYTES = 4 * 1024 ** 2;
+export const MAX_TEMPLATES = 50;
 export const MAX_TEMPLATE_FILE_BYTES = 256 * 1024;
 
 export const templateSummarySchema = z.object({
@@ -42,6 +44,30 @@ export type AppliedTemplate = z.infer<typeof appliedTemplateSchema>;
 
 const path = "/api/v2/cluster-templates";
 const nameInput = z.strictObject({ name: templateNameSchema.describe("Name of the template") });
+
+/** The contents are large and may hold passwords, so each revision is a secret, and the record has only their digests. */
+export const clusterTemplates = defineResource({
+  kind: "cluster-templates",
+  noun: "cluster template",
+  limit: MAX_TEMPLATES,
+  spec: z.strictObject({
+    name: templateNameSchema,
+    description: z.string().max(200),
+    /** The current contents, then earlier ones that clusters still need. */
+    revisions: z.array(sha256Schema).min(1).max(256),
+  }),
+  page: "clusters",
+  rights: {
+    list: { verb: "list", resource: "clusters" },
+    get: { verb: "get", resource: "k3s-releases" },
+    save: { verb: "create", resource: "k3s-releases" },
+    delete: { verb: "delete", resource: "k3s-releases" },
+  },
+  verbs: ["delete", "history", "undo"],
+  details: { delete: { meanings: { FAILED_PRECONDITION: "A cluster uses it, or it is built in" } } },
+  file: { madeBy: "pictl clusters templates apply FILE" },
+});
+export type TemplateSpec = z.infer<typeof clusterTemplates.spec>;
 
 export const listTemplates = procedure({
   name: "cluster-templates.list",
@@ -88,18 +114,7 @@ export const applyTemplate = procedure({
   http: { method: "POST", path, maxBodyBytes: 2 * MAX_TEMPLATE_BYTES },
 });
 
-export const deleteTemplate = procedure({
-  name: "cluster-templates.delete",
-  summary: "Delete a cluster template",
-  input: nameInput,
-  output: z.null(),
-  right: { verb: "delete", resource: "k3s-releases" },
-  changes: "configuration",
-  isRevised: true,
-  errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
-  meanings: { FAILED_PRECONDITION: "A cluster uses it, or it is built in" },
-  http: { method: "DELETE", path: `${path}/{name}` },
-});
+export const deleteTemplate = clusterTemplates.procedures.delete;
 
 export const setClusterTemplate = procedure({
   name: "clusters.set-template",

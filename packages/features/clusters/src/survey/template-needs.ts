@@ -19,7 +19,7 @@ export async function withTemplateFindings(
 ): Promise<readonly PlannedNode[]> {
   if (reference === undefined) return nodes;
   const store = await components.templates();
-  if (store.find(reference) === undefined) await store.loans.borrow([reference.name], context, id);
+  if (store.find(reference) === undefined) await store.fetch([reference.name], context, id);
   const template = store.find(reference)?.template;
   if (template !== undefined) return checkNodes(components, template, nodes, context);
   const message = `It was not checked against the template ${reference.name}, because no node that stores it answered`;

@@ -38,7 +38,7 @@ export async function compareTemplates(
   saved: readonly SavedTemplate[],
   { calls, context, secrets }: PartRestoreRequest,
 ): Promise<PartComparison> {
-  await store.loans.borrow(
+  await store.fetch(
     saved.map(({ name }) => name),
     context,
   );
@@ -46,7 +46,8 @@ export async function compareTemplates(
     const { description, name, packed } = entry;
     const summary = store.all().find((each) => each.name === name);
     // Without the current contents, a restore would drop the secrets that their holders still have.
-    const current = summary && (store.mayBeHeld(name) ? store.latest(name) : store.find(summary))?.template;
+    const current =
+      summary && (store.mayBeHeld(summary) ? store.latest(name) : store.find(summary))?.template;
     const whole = openRevision(entry, secrets);
     const { missing, template } = whole
       ? { missing: [], template: unpack(whole) }

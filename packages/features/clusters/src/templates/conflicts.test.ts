@@ -2,9 +2,9 @@
 import "./template-api.ts";
 import "./template-store.ts";
 import { TestMesh } from "@pi-controller/feature/testing";
-import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
-import { applyTemplate, deleteTemplate, getTemplate, listTemplates } from "../contract/index.ts";
+import { applyTemplate, clusterTemplates, getTemplate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
 import type { ClusterRecord } from "../records.ts";
 import { clusterRecord } from "../testing/members.fixture.ts";
@@ -29,23 +29,20 @@ async function start() {
       await mesh.call(applyTemplate, { source }, { at, context: { ifMatch } });
       await mesh.clock.advance(1_000);
     },
-    read: async (at: string) => {
-      const { items } = await mesh.call(listTemplates, {}, { at });
-      if (!items.some(({ name }) => name === MINE.name)) return undefined;
-      await mesh.call(getTemplate, MINE, { at });
-      const { registries } = (await storeAt(at)).latest(MINE.name).template;
-      return Number(registries.configs.nas?.auth.password?.at(-1)) as Variant;
-    },
   };
 }
 
-describeResourceContract("a cluster template's password", async () => {
-  const { conflicts, mesh, read, save } = await start();
-  return {
-    ...{ conflicts, mesh, read },
-    save: (at, variant) =>
-      variant === undefined ? mesh.call(deleteTemplate, MINE, { at }) : save(at, variant),
-  };
+describeKind(clusterTemplates, async () => {
+  const specWith = (description: string) => ({ name: "mine", description, revisions: ["a".repeat(64)] });
+  return { mesh: (await start()).mesh, specs: [specWith("one"), specWith("two"), specWith("three")] };
+});
+
+it("undoes a change of a cluster template's contents", async () => {
+  const { mesh, save, storeAt } = await start();
+  await save("a", 1);
+  await save("a", 2);
+  await mesh.call(clusterTemplates.procedures.undo, MINE, { at: "b" });
+  expect((await storeAt("b")).latest("mine").template.registries.configs.nas?.auth.password).toBe("secret-1");
 });
 
 describe("a lost edit of a cluster template", () => {
@@ -79,9 +76,12 @@ describe("a lost edit of a cluster template", () => {
   });
 
   it("is not restored while no running node has its contents", async () => {
-    const { mesh, restore } = await afterSplit();
-    mesh.crash("b");
-    await expect(restore()).rejects.toThrow("No running node has this edit's contents");
+    const { mesh } = await afterSplit();
+    await mesh.add("d");
+    await mesh.clock.advance(10_000);
+    for (const name of "abc") mesh.crash(name);
+    const [conflict] = await mesh.run(mesh.peer("d").features.templates.conflicts());
+    expect(conflict?.remedy).toContain("No running node has this edit's contents");
   });
 
   it("is not restored by a user who may not save templates", async () => {
@@ -96,7 +96,7 @@ it("applying a cluster template answers with its new revision", async () => {
   const context = { tell: ({ revision }: { revision?: string }) => revision && told.push(revision) };
   await mesh.call(applyTemplate, { source: "name: mine\nall: { v: 0 }" }, { context });
   await mesh.call(getTemplate, MINE, { context });
-  expect(told).toEqual([told[0], told[0]]);
+  expect([told.length > 1, new Set(told).size]).toEqual([true, 1]);
 });
 
 it("a cluster template's revision allows one save", async () => {
@@ -105,5 +105,7 @@ it("a cluster template's revision allows one save", async () => {
   const ifMatch: string[] = [];
   await mesh.call(getTemplate, MINE, { context: { tell: ({ revision = "" }) => ifMatch.push(revision) } });
   await save("a", 2, ifMatch);
-  await expect(save("b", 3, ifMatch)).rejects.toThrow("The template mine has changed since you read it");
+  await expect(save("b", 3, ifMatch)).rejects.toThrow(
+    "The cluster template mine has changed since you read it",
+  );
 });

@@ -2,9 +2,15 @@ import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
 import { ClusterDirectory } from "../cluster-directory.ts";
-import { applyTemplate, deleteTemplate, getTemplate, listTemplates } from "../contract/index.ts";
+import {
+  applyTemplate,
+  clusterTemplates,
+  deleteTemplate,
+  getTemplate,
+  listTemplates,
+} from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import { clustersCollection, type SavedTemplate, templatesCollection } from "../records.ts";
+import { clustersCollection, type SavedTemplate } from "../records.ts";
 import { clusterRecord } from "../testing/members.fixture.ts";
 import { templatesFeature } from "./feature.ts";
 import { clusterTemplateOf } from "./fixed-settings.ts";
@@ -37,7 +43,7 @@ async function meshWithTemplate() {
   await mesh.call(applyTemplate, input());
   await mesh.clock.advance(10_000);
   const storeOf = (name: string) => mesh.run(mesh.peer(name).features.templates.store());
-  const records = () => mesh.node("a").documents.mesh.collection(templatesCollection);
+  const records = async () => (await mesh.call(clusterTemplates.procedures.history, { name: "mine" })).items;
   const useInCluster = async () => {
     const template = clusterTemplateOf((await storeOf("a")).latest("mine"));
     await mesh.run(
@@ -64,19 +70,25 @@ describe("a template", () => {
       await mesh.call(getTemplate, { name: "mine" }),
       await mesh.call(listTemplates, {}),
     ];
-    const traces = JSON.stringify([records().all(), answers, mesh.problems, mesh.node("a").audited]);
+    const traces = JSON.stringify([
+      await records(),
+      mesh.node("a").replica.versions(),
+      answers,
+      mesh.problems,
+      mesh.node("a").audited,
+    ]);
     expect(traces).toContain("max-pods=30");
     expect(traces).not.toMatch(/correct-horse|battery-staple/);
   });
 
   it("keeps its revision when the same file is applied again, or only checked", async () => {
     const { mesh, records } = await meshWithTemplate();
-    const before = records().get("mine");
+    const before = await records();
     expect(await mesh.call(applyTemplate, input())).toMatchObject({ change: "unchanged", differences: [] });
     expect(await mesh.call(applyTemplate, { ...input(30), dryRun: true })).toMatchObject({
       change: "updated",
     });
-    expect(records().get("mine")).toEqual(before);
+    expect(await records()).toEqual(before);
   });
 
   it("keeps the revision that a cluster uses through later changes", async () => {
@@ -86,7 +98,7 @@ describe("a template", () => {
       expect(await mesh.call(applyTemplate, input(maxPods))).toMatchObject({ outdatedClusters: ["home"] });
     await mesh.clock.advance(10_000);
     expect((await storeOf("b")).find(used)?.template.all).toEqual({ "kubelet-arg": ["max-pods=20"] });
-    expect(records().get("mine")?.revisions).toHaveLength(3);
+    expect((await records())[0]?.spec?.["revisions"]).toHaveLength(3);
   });
 
   it("warns of a change that its cluster cannot get", async () => {
@@ -126,16 +138,6 @@ describe("a template", () => {
     await expect(mesh.call(getTemplate, { name: "mine" }, { user: "operator" })).rejects.toMatchObject(
       denied,
     );
-  });
-
-  it("is ignored if a member writes its record without an admin's signature", async () => {
-    const { mesh, records, storeOf } = await meshWithTemplate();
-    const genuine = records().get("mine") ?? expect.unreachable();
-    await mesh.run(records().put("other", { ...genuine, name: "other" }));
-    await mesh.clock.advance(10_000);
-    expect(
-      (await storeOf("b")).find({ name: "other", revision: genuine.revisions[0] ?? "" }),
-    ).toBeUndefined();
   });
 });
 

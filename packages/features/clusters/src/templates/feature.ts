@@ -1,94 +1,70 @@
-// The only part of templates that every peer loads. The rest follows once the mesh has a template, or a user asks for one.
+// Every peer loads the templates' records. The code for their contents follows once the mesh has one, or a user asks for one.
 
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { Problem } from "@pi-controller/feature/problems";
+import { withResources } from "@pi-controller/feature/resources";
 import { serveMethod } from "@pi-controller/mesh";
-import { implement } from "@pi-controller/procedures";
-import { backgroundService, Emitter } from "@pi-controller/runtime";
-import { MeshError, parseInput } from "@pi-controller/schema";
+import { implement, withDryRun } from "@pi-controller/procedures";
+import { backgroundService } from "@pi-controller/runtime";
+import { parseInput } from "@pi-controller/schema";
 import * as z from "zod";
-import type { ClusterDirectory } from "../cluster-directory.ts";
 import { applyTemplate, deleteTemplate, getTemplate, listTemplates } from "../contract/index.ts";
-import { lendTemplate } from "../node-procedures.ts";
 import type { ClustersComponents } from "../ports.ts";
 import {
-  HAND_OVER_TEMPLATE,
   redactedTemplateMethod,
   type SavedTemplate,
   savedTemplateSchema,
   sealedTemplateMethod,
-  TEMPLATE_KIND,
   TEMPLATE_QUESTION,
-  templateContentsMethod,
   templateReferenceSchema,
-  templatesCollection,
-  templatesFormat,
 } from "../records.ts";
-import type { TemplateStore, TemplateStoreComponents } from "./template-store.ts";
+import { TemplateRecords, type TemplateRecordsComponents } from "./template-records.ts";
+import type { TemplateStore } from "./template-store.ts";
 
-interface TemplatesComponents
-  extends TemplateStoreComponents,
-    Pick<ClustersComponents, "events" | "operations" | "state"> {
-  readonly directory: Pick<ClusterDirectory, "all" | "nodesOf">;
-}
+type TemplatesComponents = TemplateRecordsComponents & Pick<ClustersComponents, "events" | "operations">;
 
 export interface Templates
-  extends Required<Pick<Feature, "procedures" | "services" | "signedRecords" | "conflicts" | "backupParts">> {
+  extends Required<
+    Pick<
+      Feature,
+      "backupParts" | "conflicts" | "procedures" | "services" | "signedRecords" | "storageServices"
+    >
+  > {
   readonly findProblems: () => Promise<Problem[]>;
   readonly store: () => Promise<TemplateStore>;
 }
 
 /** Named sets of K3s settings, registries and manifests. */
 export function templatesFeature(components: TemplatesComponents): Templates {
-  const { documents, events, logger, network, nodes, operations, state } = components;
-  const file = state.open("templates", templatesFormat);
-  const records = () => documents.mesh.collection(templatesCollection);
-  const changes = new Emitter<void>((error) =>
-    logger.error({ error }, "A listener for cluster templates failed"),
-  );
-  const store: LazyService<TemplateStore> = new LazyService("cluster templates", async () => {
+  const { events, network, nodes, operations } = components;
+  const records = new TemplateRecords(components);
+  const { resources, secrets } = records;
+  const contents = new LazyService("contents of cluster templates", async () => {
     const { TemplateStore } = await import("./template-store.ts");
-    const created = new TemplateStore(components, file, async (lost, call) =>
-      (await api()).restore(lost, call),
-    );
-    created.observe(() => changes.emit());
-    return created;
+    return new TemplateStore(components, records);
   });
-  const ifUsed = async () => (records().all().length === 0 ? store.loaded : store.load());
-  const used = async () => {
-    const loaded = await ifUsed();
-    if (loaded === undefined) throw new MeshError("NOT_FOUND", "There are no cluster templates");
-    return loaded;
-  };
+  async function store(): Promise<TemplateStore> {
+    await resources.log.adopt();
+    return contents.load();
+  }
+  const ifUsed = async () => (resources.all().length === 0 ? undefined : store());
   const api = async () => {
     const { TemplateApi } = await import("./template-api.ts");
-    return new TemplateApi({ ...components, store: await store.load() });
+    return new TemplateApi({ ...components, store: await store() });
   };
-  const loader = backgroundService("cluster template loader", (subscriptions) => {
-    const load = () =>
-      void ifUsed().catch((error: unknown) => logger.warn({ error }, "Could not load the cluster templates"));
+  const requests = backgroundService("requests for cluster templates", (subscriptions) =>
     subscriptions.add(
-      records().observe(load),
-      file.onReadable(load),
-      serveMethod(network, templateContentsMethod, async ({ digest }, { from }) =>
-        (await used()).loans.contentsFor(digest, from),
-      ),
       serveMethod(network, redactedTemplateMethod, async (reference) =>
-        (await used()).findRedacted(reference),
+        (await store()).findRedacted(reference),
       ),
-      serveMethod(network, sealedTemplateMethod, async (reference) => (await used()).findSealed(reference)),
-      network.handle(HAND_OVER_TEMPLATE, async (request) => (await store.load()).placement.answer(request)),
+      serveMethod(network, sealedTemplateMethod, async (reference) => (await store()).findSealed(reference)),
       operations.handle(TEMPLATE_QUESTION, async (payload, from) =>
-        (await used()).loans.contentsForStep(
-          parseInput(templateReferenceSchema, payload, TEMPLATE_QUESTION),
-          from,
-        ),
+        (await store()).textForStep(parseInput(templateReferenceSchema, payload, TEMPLATE_QUESTION), from),
       ),
-    );
-    load();
-  });
+    ),
+  );
   const onOmitted = (template: string, problem: string): void => {
     events.emit("kubernetes.template.omitted", { node: nodes.self, data: { template, problem } });
   };
@@ -97,8 +73,11 @@ export function templatesFeature(components: TemplatesComponents): Templates {
     description: "Cluster templates",
     schema: z.array(savedTemplateSchema),
     secrets: {
-      held: async () => (await ifUsed())?.escrowedKeys() ?? [],
-      observe: (listener) => changes.on(listener),
+      async held() {
+        await secrets.load();
+        return (await ifUsed())?.escrowedKeys() ?? [];
+      },
+      observe: (listener) => secrets.observe(listener),
       neededBy: (saved) => saved.flatMap(({ sealed }) => sealed?.keyDigest ?? []),
       namesIn: (saved) => saved.flatMap(({ name, sealed }) => (sealed ? `the cluster template ${name}` : [])),
     },
@@ -107,21 +86,18 @@ export function templatesFeature(components: TemplatesComponents): Templates {
       return loaded && (await import("./backup.ts")).saveTemplates(loaded, onOmitted);
     },
     compare: async (saved, request) =>
-      (await import("./backup.ts")).compareTemplates(await store.load(), saved, request),
+      (await import("./backup.ts")).compareTemplates(await store(), saved, request),
   };
-  return {
+  return withResources([resources], {
     procedures: [
       implement(listTemplates, async () => ({ items: (await api()).list() })),
       implement(getTemplate, async ({ name }, call) => (await api()).get(name, call)),
       implement(applyTemplate, async (input, call) => (await api()).apply(input, call)),
-      implement(deleteTemplate, async ({ name }, call) => (await api()).delete(name, call)),
-      implement(lendTemplate, async (input, call) => (await used()).loans.lend(input, call)),
+      withDryRun(implement(deleteTemplate, async ({ name }, call) => (await api()).delete(name, call))),
     ],
-    services: [store, loader],
-    signedRecords: [{ kind: TEMPLATE_KIND, list: async () => (await ifUsed())?.signedRecords() ?? [] }],
-    conflicts: async () => (await ifUsed())?.conflicts() ?? [],
+    services: [secrets, contents, requests],
     backupParts: [backupPart],
-    findProblems: async () => (file.isUnreadable ? [] : ((await ifUsed())?.problems() ?? [])),
-    store: () => store.load(),
-  };
+    findProblems: async () => (await ifUsed())?.problems() ?? [],
+    store,
+  }) as Templates;
 }

@@ -39,7 +39,7 @@ export async function awaitTemplate(
     "Make sure that a node that has it is up, and that pictl security signatures list shows no problem with it.";
   let template = EMPTY_TEMPLATE;
   await waitUntil(context, RECEIVED_WITHIN_MS, advice, async () => {
-    await store.loans.fetchForStep(reference, context);
+    await store.fetchForStep(reference, context);
     const found = store.find(reference);
     if (found === undefined) return `This node has no verified copy of the template ${reference.name}`;
     template = found.template;

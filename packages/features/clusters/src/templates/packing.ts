@@ -1,5 +1,4 @@
-// The stored form of a template's contents, and their hashes.
-import { hash } from "node:crypto";
+// The stored form of a template's contents.
 import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { gzipInTurns } from "@pi-controller/runtime/turns";
@@ -7,9 +6,6 @@ import { MAX_TEMPLATE_BYTES } from "../contract/index.ts";
 import type { PackedRevision } from "../records.ts";
 import { HIDDEN, withoutSecrets } from "./read-registries.ts";
 import { type Template, templateSchema } from "./template.ts";
-
-/** Unpacking is slow, and every request for a template needs the answer. */
-const secrecy = new WeakMap<readonly PackedRevision[], boolean>();
 
 /** Compresses a template into base64. */
 export async function pack(template: Template): Promise<string> {
@@ -21,13 +17,15 @@ export function unpack(packed: string): Template {
   return templateSchema.parse(JSON.parse(json.toString()));
 }
 
-/** The salt keeps readers of the mesh document from testing guesses of a password. */
-export function revisionOf({ packed, salt }: PackedRevision): string {
-  return hash("sha256", JSON.stringify([salt, packed]));
+/** The secret whose digest identifies the revision. */
+export function textOf({ packed, salt }: PackedRevision): string {
+  return JSON.stringify([salt, packed]);
 }
 
-export function digestOfSecret(revisions: readonly PackedRevision[]): string {
-  return hash("sha256", revisions.map(revisionOf).join());
+/** @param text one that a verified record names */
+export function revisionIn(text: string): PackedRevision {
+  const [salt, packed] = JSON.parse(text) as [string, string];
+  return { salt, packed };
 }
 
 /** Leaves out passwords, and the text of each manifest that has a Secret. */
@@ -36,9 +34,6 @@ export function redacted(template: Template): Template {
   return { ...template, registries: withoutSecrets(template.registries, HIDDEN), manifests };
 }
 
-export function hasSecrets(revisions: readonly PackedRevision[]): boolean {
-  const isSecret = (template: Template) => !isDeepStrictEqual(template, redacted(template));
-  const result = secrecy.get(revisions) ?? revisions.some(({ packed }) => isSecret(unpack(packed)));
-  secrecy.set(revisions, result);
-  return result;
+export function hasSecrets(template: Template): boolean {
+  return !isDeepStrictEqual(template, redacted(template));
 }

@@ -31,7 +31,7 @@ export async function templateForCreation(
   const asked = network.flannelBackend;
   if (name === NO_TEMPLATE) return { flannelBackend: asked };
   const store = await components.templates();
-  await store.loans.borrow([name], context);
+  await store.fetch([name], context);
   const latest = store.latest(name);
   const flannelBackend = flannelBackendOf(latest.template) ?? asked;
   // A request that names no backend has the default.
@@ -59,7 +59,7 @@ export async function templateForRestore(
   const { template } = saved;
   if (template === undefined) return { remarks: [] };
   const store = await components.templates();
-  await store.loans.borrow([template.name], context, saved.id);
+  await store.fetch([template.name], context, saved.id);
   if (store.find(template) !== undefined) return { template, remarks: [] };
   const { name } = template;
   if (!store.all().some((each) => each.name === name)) {
@@ -79,7 +79,7 @@ export async function checkTemplateForJoining(
 ): Promise<void> {
   if (template === undefined) return;
   const store = await components.templates();
-  if (store.isListed(template) || store.find(template) !== undefined) return;
+  if (store.mayBeHeld(template) || store.find(template) !== undefined) return;
   const message = `The revision of the template ${template.name} that cluster ${id} uses is gone: first roll out a template`;
   throw new MeshError("FAILED_PRECONDITION", message);
 }
@@ -95,7 +95,7 @@ export async function planTemplateChange(
   const store = await components.templates();
   const nodes = directory.nodesOf(record);
   const inUse = [record, ...nodes.map((each) => each.record)].flatMap(({ template }) => template?.name ?? []);
-  await store.loans.borrow([name, ...inUse], context, record.id);
+  await store.fetch([name, ...inUse], context, record.id);
   const next = name === NO_TEMPLATE ? undefined : store.latest(name);
   refuseFixedChanges(record, next);
   const to = next && clusterTemplateOf(next);

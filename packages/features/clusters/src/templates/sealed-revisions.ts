@@ -1,9 +1,10 @@
 // A template with its secrets in a backup. Its holders encrypt it with a key that follows from its secret salt.
 import type { HeldSecret, OpenedSecret, SealedData } from "@pi-controller/feature/escrow";
 import { escrowedKey, openData, sealData } from "@pi-controller/feature/escrowed-key";
+import { digestOfSecret } from "@pi-controller/feature/secrets";
 import { parseJson } from "@pi-controller/schema";
-import { type PackedRevision, packedRevisionsSchema, type SavedTemplate } from "../records.ts";
-import { revisionOf } from "./packing.ts";
+import { type PackedRevision, packedRevisionSchema, type SavedTemplate } from "../records.ts";
+import { textOf } from "./packing.ts";
 
 export function keyOfRevision({ salt }: PackedRevision): HeldSecret {
   return escrowedKey(Buffer.from(salt));
@@ -20,6 +21,6 @@ export function openRevision(
 ): string | null | undefined {
   const opened = sealed && openData(secrets, sealed);
   if (!opened) return opened;
-  const { data } = packedRevisionsSchema.element.safeParse(parseJson(opened.toString()));
-  return data !== undefined && revisionOf(data) === sealed?.revision ? data.packed : undefined;
+  const { data } = packedRevisionSchema.safeParse(parseJson(opened.toString()));
+  return data !== undefined && digestOfSecret(textOf(data)) === sealed?.revision ? data.packed : undefined;
 }

@@ -1,9 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterDirectory } from "../cluster-directory.ts";
-import type { AppliedTemplate, TemplateSummary, TemplateView } from "../contract/index.ts";
-import type { ClusterRecord, TemplateRecord } from "../records.ts";
+import {
+  type AppliedTemplate,
+  MAX_TEMPLATES,
+  type TemplateSummary,
+  type TemplateView,
+} from "../contract/index.ts";
+import type { ClusterRecord } from "../records.ts";
 import { builtInTemplates } from "./built-in.ts";
 import { differences } from "./differences.ts";
 import { fixedChanges, flannelBackendOf } from "./fixed-settings.ts";
@@ -11,8 +16,6 @@ import { unknownSettingWarnings } from "./read-settings.ts";
 import { EMPTY_TEMPLATE, type Template } from "./template.ts";
 import { readTemplateFile, type TemplateSource, templateFileText } from "./template-file.ts";
 import type { TemplateStore } from "./template-store.ts";
-
-export const MAX_TEMPLATES = 50;
 
 interface TemplateApiComponents {
   readonly directory: Pick<ClusterDirectory, "all" | "nodesOf">;
@@ -34,7 +37,7 @@ export class TemplateApi {
   /** @throws MeshError as `TemplateStore.latest` */
   async get(name: string, call: CallContext): Promise<TemplateView> {
     const { store } = this.#components;
-    await store.loans.borrow([name], call);
+    await store.fetch([name], call);
     const summary = this.#withClusters(store.summaryOf(name));
     const { template } = store.latest(name);
     call.tell?.({ revision: store.recordRevisionOf(name) });
@@ -53,7 +56,11 @@ export class TemplateApi {
   apply(input: TemplateSource & { readonly dryRun: boolean }, call: CallContext): Promise<AppliedTemplate> {
     const { store } = this.#components;
     return store.changes.run(async () => {
-      await this.#borrowAll(call);
+      // Only the file says which one it changes.
+      await store.fetch(
+        store.all().map(({ name }) => name),
+        call,
+      );
       const named = await readTemplateFile(input, (name) => this.#current(name));
       const { description, name, template } = named;
       refuseBuiltIn(name, "changed: give your copy another name");
@@ -64,10 +71,7 @@ export class TemplateApi {
       const before = this.#current(name);
       const isSame = isDeepStrictEqual(before, template);
       const isUnchanged = isSame && summary?.description === description;
-      if (!input.dryRun && !isUnchanged) {
-        const inUse = this.#uses(name).map(({ revision }) => revision);
-        await store.save(named, { inUse, isSame }, call);
-      }
+      if (!input.dryRun && !isUnchanged) await store.save(named, { isSame }, call);
       call.tell?.({ revision: store.recordRevisionOf(name) });
       const outdated = this.#clustersWith(name).filter(
         (cluster) => !isSame || cluster.template?.revision !== summary?.revision,
@@ -83,42 +87,15 @@ export class TemplateApi {
     });
   }
 
-  /** @throws MeshError as `TemplateStore.restore` */
-  restore(lost: TemplateRecord, call: CallContext): Promise<void> {
-    const { store } = this.#components;
-    return store.changes.run(async () => {
-      demand(call.requester, { verb: "create", resource: "k3s-releases" });
-      this.#requireRoom(lost.name);
-      await this.#borrowAll(call);
-      const inUse = this.#uses(lost.name).map(({ revision }) => revision);
-      await store.restore(lost, inUse, call);
-    });
-  }
-
   /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if it is built in or in use, or for a stale revision */
   delete(name: string, call: CallContext): Promise<null> {
     const { store } = this.#components;
     return store.changes.run(async () => {
       store.summaryOf(name);
       refuseBuiltIn(name, "deleted");
-      store.requireRevision(name, call);
-      const [use] = this.#uses(name);
-      if (use !== undefined) {
-        const message = `Cluster ${use.cluster} uses the template ${name}: first roll out another one to all its nodes, or none`;
-        throw new MeshError("FAILED_PRECONDITION", message);
-      }
       await store.delete(name, call);
       return null;
     });
-  }
-
-  /** The size limit covers all templates. */
-  #borrowAll(call: CallContext): Promise<void> {
-    const { store } = this.#components;
-    return store.loans.borrow(
-      store.all().map(({ name }) => name),
-      call,
-    );
   }
 
   #requireRoom(name: string): void {
@@ -144,18 +121,6 @@ export class TemplateApi {
 
   #clustersWith(name: string): readonly ClusterRecord[] {
     return this.#components.directory.all().filter(({ template }) => template?.name === name);
-  }
-
-  /** A node has another revision than its cluster during a rollout, and after missing one. */
-  #uses(name: string): readonly { readonly cluster: string; readonly revision: string }[] {
-    const { directory } = this.#components;
-    return directory
-      .all()
-      .flatMap((cluster) =>
-        [cluster, ...directory.nodesOf(cluster).map(({ record }) => record)].flatMap(({ template }) =>
-          template?.name === name ? [{ cluster: cluster.id, revision: template.revision }] : [],
-        ),
-      );
   }
 }
 

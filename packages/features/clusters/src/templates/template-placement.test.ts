@@ -2,21 +2,15 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { FeatureContext } from "@pi-controller/feature";
 import { TestMesh } from "@pi-controller/feature/testing";
-import { askPeer } from "@pi-controller/mesh";
+import { encodeJson } from "@pi-controller/mesh";
 import type { OperationPlan, StepAction } from "@pi-controller/operations";
 import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
 import { ClusterDirectory } from "../cluster-directory.ts";
 import { applyTemplate, getTemplate } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import { lendTemplate } from "../node-procedures.ts";
 import { ownKubeNode } from "../own-kube-node.ts";
-import {
-  type SavedTemplate,
-  templateContentsMethod,
-  templateReferenceSchema,
-  templatesCollection,
-} from "../records.ts";
+import { type SavedTemplate, templateReferenceSchema } from "../records.ts";
 import { clusterRecord } from "../testing/members.fixture.ts";
 import { templatesFeature } from "./feature.ts";
 import { awaitTemplate } from "./node-files.ts";
@@ -61,25 +55,24 @@ async function startMesh(source = sourceWith("correct-horse")) {
   const cardOf = (name: string) =>
     existsSync(pathOf(name)) ? contextOf(name).vault.open(readFileSync(pathOf(name), "utf8")) : "";
   const copyCardTo = (name: string) => writeFileSync(pathOf(name), contextOf(name).vault.seal(cardOf("a")));
-  const holders = () => NAMES.filter((name) => mesh.isRunning(name) && cardOf(name).includes("packed"));
+  const holders = () => NAMES.filter((name) => mesh.isRunning(name) && cardOf(name).includes("text"));
   const outsider = NAMES.find((name) => !holders().includes(name)) ?? expect.unreachable();
-  const record = mesh.node("a").documents.mesh.collection(templatesCollection).get("mine");
-  const digest = record?.secretDigest ?? "";
-  const input = { template: { name: "mine", revision: record?.revisions[0] ?? "" } };
+  const { revision } = (await mesh.run(mesh.peer("a").features.templates.store())).summaryOf("mine");
+  const input = { template: { name: "mine", revision } };
   return {
-    ...{ cardOf, contextOf, copyCardTo, digest, holders, mesh, outsider, written },
+    ...{ cardOf, contextOf, copyCardTo, holders, mesh, outsider, written },
     ...input,
     storeOf: (name: string) => mesh.run(mesh.peer(name).features.templates.store()),
-    fetch: () =>
-      mesh.run(
-        askPeer(
-          mesh.peer(outsider).network,
-          mesh.node("a").id,
-          templateContentsMethod,
-          { digest },
-          { timeoutMs: 1_000 },
-        ),
-      ),
+    /** @param user on whose behalf it asks */
+    async fetch(user?: string) {
+      const holder = mesh.node("a").id;
+      const reason = user && { evidence: await mesh.caller({ at: outsider, user }).evidence(holder) };
+      const request = encodeJson({ digest: revision, reason });
+      const { network } = mesh.peer(outsider);
+      return mesh.run(
+        network.request(holder, "cluster-templates.fetch-secret", request, { timeoutMs: 1_000 }),
+      );
+    },
     planOf: (action: string): OperationPlan => ({
       ...{ kind: "clusters.add-nodes", title: "Add", subject: { type: "cluster", id: "home" }, remarks: [] },
       access: { verb: "update", resource: "clusters", name: "home" },
@@ -99,13 +92,13 @@ describe("a template's contents", () => {
   });
 
   it("can be replaced once their holders have left the mesh, although another node is down", async () => {
-    const { holders, mesh, outsider, storeOf } = await startMesh();
+    const { holders, mesh, outsider, storeOf, template } = await startMesh();
     const former = holders();
     for (const name of NAMES.filter((each) => each !== outsider)) mesh.crash(name);
     await mesh.clock.advance(90_000);
-    expect((await storeOf(outsider)).mayBeHeld("mine")).toBe(true);
+    expect((await storeOf(outsider)).mayBeHeld(template)).toBe(true);
     for (const name of former) await mesh.remove(name);
-    expect((await storeOf(outsider)).mayBeHeld("mine")).toBe(false);
+    expect((await storeOf(outsider)).mayBeHeld(template)).toBe(false);
   });
 
   it("are listed as a problem while all their holders are down", async () => {
@@ -150,25 +143,12 @@ describe("a template's contents", () => {
 });
 
 describe("a node that does not hold a template", () => {
-  it("can fetch it if it has no secrets", async () => {
-    expect(await (await startMesh("name: mine")).fetch()).toHaveLength(1);
+  it("can fetch it for an admin", async () => {
+    await expect((await startMesh()).fetch("ada")).resolves.toBeDefined();
   });
 
-  it("can fetch its secrets only for a few minutes after an admin has lent them to it", async () => {
-    const { digest, fetch, mesh, outsider } = await startMesh();
-    await expect(fetch()).rejects.toThrow("has secrets");
-    await mesh.call(lendTemplate, { node: mesh.node("a").id, digest, borrowers: [mesh.node(outsider).id] });
-    expect(await fetch()).toHaveLength(1);
-    await mesh.clock.advance(300_000);
-    await expect(fetch()).rejects.toThrow("has secrets");
-  });
-
-  it("cannot borrow it for an operator", async () => {
-    const { digest, mesh, outsider } = await startMesh();
-    const input = { node: mesh.node("a").id, digest, borrowers: [mesh.node(outsider).id] };
-    await expect(mesh.call(lendTemplate, input, { at: outsider, user: "operator" })).rejects.toMatchObject({
-      code: "PERMISSION_DENIED",
-    });
+  it.each([undefined, "operator"])("cannot fetch it for the user %s", async (user) => {
+    await expect((await startMesh()).fetch(user)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
   });
 
   it.each([

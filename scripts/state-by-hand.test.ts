@@ -21,7 +21,6 @@ const EXCEPTIONS = {
   "jobs/src/files/input-files.ts": "empty markers, named by hash",
   "jobs/src/history/recovery.ts": "the marker of a lost database",
   "jobs/src/runner/child-launcher.ts": "files that are shared with a run's processes",
-  "jobs/src/secrets/deposit-store.ts": "immutable files, named by digest",
   "kubernetes/src/driver/device-sockets.ts": "the marker beside a pod's socket",
   "locks/src/storage/journal-storage.ts": "a journal",
   "provisioning/src/upgrade-command.ts": "a notice in /run, which the installer prints",

@@ -55,7 +55,7 @@ import * as jobSpec from "../../packages/features/jobs/src/contract/spec.ts";
 import * as jobPlacement from "../../packages/features/jobs/src/model/placement.ts";
 import * as runs from "../../packages/features/jobs/src/model/runs.ts";
 import * as runner from "../../packages/features/jobs/src/runner/runner.ts";
-import * as deposits from "../../packages/features/jobs/src/secrets/deposit-store.ts";
+import * as deposits from "../../packages/features/jobs/src/secrets/job-secrets.ts";
 import * as shell from "../../packages/features/jobs/src/terminal/shell-session.ts";
 import * as terminals from "../../packages/features/jobs/src/terminal/terminals.ts";
 import * as claims from "../../packages/features/kubernetes/src/driver/devices.ts";
@@ -193,6 +193,7 @@ export const LIMITS: Readonly<Record<string, readonly (readonly [limit: string, 
     ["Secrets of a job", count(attachments.MAX_SECRETS)],
     ["All secrets of a job together, with their names, as JSON", bytes(attachments.MAX_SECRETS_BYTES)],
     ["Jobs whose secrets a node keeps", count(deposits.MAX_DEPOSITS)],
+    ["All secrets of jobs on a node together", bytes(deposits.MAX_DEPOSITED_BYTES)],
     ["Schedules in a cluster", count(jobs.MAX_CLUSTER_SCHEDULES)],
     ["Unfinished jobs in a cluster", count(clusterJobs.MAX_ACTIVE_JOBS)],
     ["Finished jobs that a cluster keeps", count(clusterJobs.MAX_ENDED_JOBS)],

@@ -57,7 +57,7 @@ describe.skipIf(skipWithout(capabilities.sshServer))("after the first Pi has die
     await setUp(first);
     survivor = await addNode(first, "pi-b");
     const later = [survivor, await addNode(first, "pi-c")];
-    const files = ["jobs/secrets/*", "shared-backup-targets"];
+    const files = ["job-secrets", "shared-backup-targets"];
     await waitFor("the secrets have spread", async () =>
       later.every(({ dataDirectory: cwd }) => files.every((file) => globSync(file, { cwd }).length > 0)),
     );

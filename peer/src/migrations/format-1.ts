@@ -11,6 +11,7 @@ import type { FormerFile, ImportContext, MigrationContext } from "@pi-controller
 import { EditDatabase } from "@pi-controller/feature/resources";
 import { stateIn } from "@pi-controller/feature/state";
 import { statePaths } from "@pi-controller/feature/state-paths";
+import * as jobs from "@pi-controller/jobs/migrations";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import * as mqtt from "@pi-controller/mqtt/migrations";
 import * as nodes from "@pi-controller/nodes/migrations/signed-labels";
@@ -43,6 +44,7 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
   [manifests.rules, rules],
   [manifests.alerts, alerts],
   [manifests.mqtt, mqtt],
+  [manifests.jobs, jobs],
   [manifests.clusters, clusters],
   [manifests.backups, backups],
   [manifests.upgrades, upgrades],
@@ -87,7 +89,7 @@ export async function migrateToFormat1(
     await ownEdits.stop();
   }
   await mergeDigestFiles(directory);
-  for (const name of FORMER_FILES) await rm(join(directory, name), { force: true });
+  for (const name of FORMER_FILES) await rm(join(directory, name), { force: true, recursive: true });
 }
 
 async function mergeDigestFiles(directory: string): Promise<void> {

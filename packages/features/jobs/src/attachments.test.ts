@@ -1,27 +1,22 @@
-import { readdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { hash, randomBytes } from "node:crypto";
+import { readdir, symlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import type { Vault } from "@pi-controller/feature/state";
 import { TestMesh } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
 import { contentOf } from "@pi-controller/files/testing";
-import { ifThere } from "@pi-controller/runtime";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
-import { DAY_MS, MeshError, type NodeId } from "@pi-controller/schema";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { DAY_MS, type NodeId } from "@pi-controller/schema";
+import { describe, expect, it, vi } from "vitest";
 import { jobAttachments } from "./attachments.ts";
 import { secretValuesSchema } from "./contract/attachments.ts";
 import { SWEEP_INTERVAL_MS } from "./files/sweeper.ts";
 import { manifest } from "./manifest.ts";
-import { secretProblems } from "./problems/secret-problems.ts";
+import { keptSecretOf } from "./migrations/shares.ts";
 import type { OutputFile } from "./runner/runner.ts";
-import { DepositStore } from "./secrets/deposit-store.ts";
+import { savedValues } from "./secrets/escrowed.ts";
 import type { JobSecrets } from "./secrets/job-secrets.ts";
-import { type Audience, depositSchema, depositSecrets } from "./secrets/messages.ts";
-import type { StandingSecrets } from "./secrets/resharing.ts";
-import { combine } from "./secrets/shares.ts";
-// Preloaded, because the virtual clock does not wait for imports.
-import "./secrets/resharing.ts";
+import { type Audience, depositSecrets, type StandingSecrets } from "./secrets/messages.ts";
 
 const values = { API_KEY: "hunter2-hunter2", CERTIFICATE: "line one\nline two ü" };
 const anywhere: Audience = { kind: "lock", name: "jobs/backup" };
@@ -37,17 +32,12 @@ async function startMesh(count: number) {
     outputs: [] as OutputFile[],
     standing: [] as StandingSecrets[],
   };
-  /** Kept for the nodes that are down, too. */
-  const disks = new Map<NodeId, { readonly directory: string; readonly vault: Vault }>();
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context, { node }) {
-      const { paths, vault } = context;
-      disks.set(node.id, { directory: join(paths.directory, "secrets"), vault });
       const attachments = jobAttachments(
         { ...context, files: { keep: () => () => {} } as unknown as FileStore },
         {
-          vault,
           isNeeded: (digest) => facts.needed.has(digest),
           hasFinished: async (lock) => facts.finished.has(lock),
           matches: (_selector, asker) => facts.matching.has(asker),
@@ -55,25 +45,18 @@ async function startMesh(count: number) {
           standingSecrets: async () => facts.standing,
           outputFiles: async () => (node.id === ids[1] ? facts.outputs : []),
         },
-        paths.directory,
+        context.paths.directory,
       );
       return { attachments };
     },
   });
   await mesh.add(...ids.map((id) => ({ id, name: id.toLowerCase() })));
   const at = (index: number) => mesh.peer(sampleNodeId(index)).features.attachments;
-  const diskOf = (id: NodeId) => disks.get(id) ?? expect.unreachable();
-  /** The sealed files on a node's disk. */
-  const filesOf = async (id: NodeId) => {
-    const { directory } = diskOf(id);
-    const names = (await ifThere(readdir(directory))) ?? [];
-    return Promise.all(names.map((name) => readFile(join(directory, name), "utf8")));
-  };
   return Object.assign(mesh, facts, {
     ids,
     at,
-    diskOf,
-    filesOf,
+    outsiderOf: ({ keepers }: { readonly keepers: readonly NodeId[] }) =>
+      ids.findIndex((id) => !keepers.includes(id)),
     distribute: (audience: Audience, secrets = values) =>
       mesh.run(
         at(0).secrets.distribute(
@@ -88,23 +71,16 @@ async function startMesh(count: number) {
       mesh.setSeenAs(id, "alive");
       mesh.crash(id);
     },
-    /** The nodes whose disk and key are enough to read the secrets. */
-    async readers(digest: string) {
-      const found: NodeId[] = [];
-      for (const id of ids) {
-        const { vault } = diskOf(id);
-        const shares = (await filesOf(id)).map(
-          (text) => depositSchema.parse(JSON.parse(vault.open(text))).share,
-        );
-        if (combine(shares, digest)) found.push(id);
-      }
-      return found;
-    },
+    /** The running nodes that hold the secrets. */
+    readers: (digest: string) =>
+      mesh.peers.flatMap(({ features, node }) =>
+        features.attachments.secrets.secrets.get(digest) ? [node.id] : [],
+      ),
   });
 }
 
 describe("the secrets of a job for named nodes", () => {
-  it("are stored encrypted on those nodes only, and survive a restart", async () => {
+  it("are stored on those nodes only, and survive a restart", async () => {
     const mesh = await startMesh(4);
     const target = sampleNodeId(2);
     const requests = mesh.peers.map(({ network }) => vi.spyOn(network, "request"));
@@ -115,9 +91,8 @@ describe("the secrets of a job for named nodes", () => {
       keepers: [target],
     });
     expect(requests.flatMap(({ mock }) => mock.calls.map(([to]) => to))).toEqual([target]);
-    expect(await mesh.readers(binding.digest)).toEqual([target]);
-    expect((await mesh.filesOf(target)).join()).not.toMatch(/hunter2|audience/);
-    await expect(mesh.obtain(1, "backup", binding)).rejects.toThrow(/may run the job/);
+    expect(mesh.readers(binding.digest)).toEqual([target]);
+    await expect(mesh.obtain(1, "backup", binding)).rejects.toThrow(/may have the secret/);
 
     await mesh.restart(target);
     mesh.partition([target]);
@@ -126,7 +101,7 @@ describe("the secrets of a job for named nodes", () => {
 
   it.each([
     { from: "another target", targets: [1, 2], readers: 1 },
-    { from: "keepers", targets: [2], readers: 0 },
+    { from: "keepers", targets: [2], readers: 3 },
   ])("are fetched from $from by a target that was down", async ({ readers, targets }) => {
     const mesh = await startMesh(4);
     mesh.makeUnreachable(sampleNodeId(2));
@@ -134,7 +109,7 @@ describe("the secrets of a job for named nodes", () => {
       kind: "nodes",
       nodes: targets.map((index) => sampleNodeId(index)),
     });
-    expect(await mesh.readers(binding.digest)).toHaveLength(readers);
+    expect(mesh.readers(binding.digest)).toHaveLength(readers);
     await mesh.start(sampleNodeId(2));
     expect(await mesh.obtain(2, "backup", binding)).toEqual(values);
   });
@@ -157,26 +132,29 @@ describe("the secrets of a job for named nodes", () => {
 });
 
 describe("the secrets of a job whose node is not known yet", () => {
-  it("can be read only by the lock holder, and not by any single keeper", async () => {
+  it("are on three keepers, which hand them only to the holder of its lock", async () => {
     const mesh = await startMesh(5);
     const binding = await mesh.distribute(anywhere);
     expect(new Set(binding.keepers).size).toBe(3);
     for (const holder of [0, 1, 2, 3, 4]) {
       mesh.holders.set("jobs/backup", sampleNodeId(holder));
       expect(await mesh.obtain(holder, "backup", binding)).toEqual(values);
-      await expect(mesh.obtain((holder + 1) % 5, "backup", binding)).rejects.toThrow(/may run the job/);
     }
-    expect(await mesh.readers(binding.digest)).toEqual([]);
+    expect(mesh.readers(binding.digest).toSorted()).toEqual(binding.keepers.toSorted());
+    mesh.holders.clear();
+    await expect(mesh.obtain(mesh.outsiderOf(binding), "backup", binding)).rejects.toThrow(
+      /may have the secret/,
+    );
   });
 
-  it("survive the loss of one keeper, but not of two", async () => {
+  it("survive the loss of two keepers, but not of all", async () => {
     const mesh = await startMesh(4);
     const binding = await mesh.distribute(anywhere);
     const runner = mesh.ids.findIndex((id) => !binding.keepers.includes(id));
     mesh.holders.set("jobs/backup", sampleNodeId(runner));
-    mesh.makeUnreachable(binding.keepers[0] ?? "");
+    for (const keeper of binding.keepers.slice(0, 2)) mesh.makeUnreachable(keeper);
     expect(await mesh.obtain(runner, "backup", binding)).toEqual(values);
-    mesh.makeUnreachable(binding.keepers[1] ?? "");
+    mesh.makeUnreachable(binding.keepers[2] ?? "");
     await expect(mesh.obtain(runner, "backup", binding)).rejects.toMatchObject({ code: "UNAVAILABLE" });
   });
 
@@ -194,11 +172,11 @@ describe("the secrets of a job whose node is not known yet", () => {
   });
 
   it("are released to the holder of another lock only after a user allows it", async () => {
-    const mesh = await startMesh(3);
+    const mesh = await startMesh(4);
     const binding = await mesh.distribute(anywhere);
-    mesh.holders.set("jobs/backup/extra", sampleNodeId(1));
-    const obtain = () => mesh.obtain(1, "backup", binding, "jobs/backup/extra");
-    await expect(obtain()).rejects.toThrow(/may run the job/);
+    mesh.holders.set("jobs/backup/extra", sampleNodeId(mesh.outsiderOf(binding)));
+    const obtain = () => mesh.obtain(mesh.outsiderOf(binding), "backup", binding, "jobs/backup/extra");
+    await expect(obtain()).rejects.toThrow(/may have the secret/);
     await mesh.run(mesh.at(0).secrets.admit(binding, "jobs/backup/extra", mesh.caller()));
     expect(await obtain()).toEqual(values);
   });
@@ -206,34 +184,36 @@ describe("the secrets of a job whose node is not known yet", () => {
   it("are released to a node once it matches the selector, and cached there", async () => {
     const mesh = await startMesh(4);
     const binding = await mesh.distribute({ kind: "selector", selector: "room=garden" });
-    await expect(mesh.obtain(3, "backup", binding)).rejects.toThrow(/may run the job/);
-    mesh.matching.add(sampleNodeId(3));
-    await mesh.obtain(3, "backup", binding);
-    mesh.partition([sampleNodeId(3)]);
-    expect(await mesh.obtain(3, "backup", binding)).toEqual(values);
+    const runner = mesh.outsiderOf(binding);
+    await expect(mesh.obtain(runner, "backup", binding)).rejects.toThrow(/may have the secret/);
+    mesh.matching.add(sampleNodeId(runner));
+    await mesh.obtain(runner, "backup", binding);
+    mesh.partition([sampleNodeId(runner)]);
+    expect(await mesh.obtain(runner, "backup", binding)).toEqual(values);
   });
 
-  it("keep their audience when another deposit reuses the digest", async () => {
-    const mesh = await startMesh(3);
+  it("keep their audience when they are deposited again", async () => {
+    const mesh = await startMesh(4);
     const binding = await mesh.distribute(anywhere);
-    const audience: Audience = { kind: "nodes", nodes: mesh.ids };
-    const deposit = { digest: binding.digest, share: [null, null, null], audience, keepUntilMs: 0 };
-    for (const node of binding.keepers) await mesh.call(depositSecrets, { node, deposit });
-    await expect(mesh.obtain(1, "backup", binding)).rejects.toThrow(/may run the job/);
-    mesh.holders.set("jobs/backup", sampleNodeId(1));
-    expect(await mesh.obtain(1, "backup", binding)).toEqual(values);
+    const { text = "" } =
+      mesh.peer(binding.keepers[0] ?? "").features.attachments.secrets.secrets.get(binding.digest) ?? {};
+    const terms = { audience: { kind: "nodes" as const, nodes: mesh.ids }, keepUntilMs: 0 };
+    for (const node of binding.keepers) await mesh.call(depositSecrets, { node, text, terms });
+    await expect(mesh.obtain(mesh.outsiderOf(binding), "backup", binding)).rejects.toThrow(
+      /may have the secret/,
+    );
   });
 
   it.each([
     { nodes: 1, away: [], keepers: 1, readers: 1 },
-    { nodes: 2, away: [], keepers: 2, readers: 0 },
-    { nodes: 5, away: [1, 2], keepers: 3, readers: 0 },
+    { nodes: 2, away: [1], keepers: 1, readers: 1 },
+    { nodes: 5, away: [1, 2], keepers: 3, readers: 3 },
   ])("have $keepers keepers among $nodes nodes", async ({ away, keepers, nodes, readers }) => {
     const mesh = await startMesh(nodes);
     for (const index of away) mesh.makeUnreachable(sampleNodeId(index));
     const binding = await mesh.distribute(anywhere);
     expect(binding.keepers).toHaveLength(keepers);
-    expect(await mesh.readers(binding.digest)).toHaveLength(readers);
+    expect(mesh.readers(binding.digest)).toHaveLength(readers);
     mesh.holders.set("jobs/backup", sampleNodeId(0));
     expect(await mesh.obtain(0, "backup", binding)).toEqual(values);
   });
@@ -243,19 +223,15 @@ describe("the secrets of a job whose node is not known yet", () => {
     mesh.setSeenAs(sampleNodeId(1), "suspect");
     expect((await mesh.distribute(anywhere)).keepers).toHaveLength(2);
   });
-
-  it("are rejected if only one keeper is available", async () => {
-    const mesh = await startMesh(2);
-    mesh.makeUnreachable(sampleNodeId(1));
-    await expect(mesh.distribute(anywhere)).rejects.toThrow("two available nodes");
-  });
 });
 
 describe("the secrets of a schedule or service", () => {
   async function submitAmong(count: number, audience: Audience = anywhere) {
     const mesh = await startMesh(count);
     const binding = await mesh.distribute(audience);
-    mesh.standing.push({ jobId: "backup", binding, audience });
+    mesh.standing.push({ binding, audience });
+    for (const { features } of mesh.peers) features.attachments.secrets.update();
+    await mesh.clock.advance(10_000);
     return {
       binding,
       mesh,
@@ -283,15 +259,6 @@ describe("the secrets of a schedule or service", () => {
     }
   });
 
-  it.each([1, 2])("are readable on no further node once a mesh of %i has grown to four", async (count) => {
-    const { binding, grow, mesh } = await submitAmong(count);
-    const readers = await mesh.readers(binding.digest);
-    while (mesh.ids.length < 4) await grow();
-    expect(await mesh.readers(binding.digest)).toEqual(readers);
-    expect(await mesh.filesOf(sampleNodeId(3))).toEqual([]);
-    await expect(mesh.obtain(2, "backup", binding)).rejects.toThrow(/may run the job/);
-  });
-
   it.each([1, 2, 3])("survive when all nodes of a mesh of %i are replaced one by one", async (count) => {
     const { grow, mesh, runOn } = await submitAmong(count);
     for (let index = 0; index <= count; index++) {
@@ -302,72 +269,78 @@ describe("the secrets of a schedule or service", () => {
     expect(await runOn(mesh.ids.length - 1)).toEqual(values);
   });
 
-  it("spread although one keeper has replaced its share by a copy", async () => {
-    const { grow, mesh, runOn } = await submitAmong(2, { kind: "selector", selector: "" });
-    await runOn(0);
-    await grow();
-    mesh.crash(sampleNodeId(0));
-    expect(await runOn(2)).toEqual(values);
-  });
-
-  it("are still found after nodes were admitted under a clock that was behind", async () => {
-    const { grow, mesh, runOn } = await submitAmong(1);
-    await grow();
-    await mesh.remove(sampleNodeId(0));
-    for (const joinedAtMs of [1, 2, 3]) await grow(joinedAtMs);
-    expect(await runOn(4)).toEqual(values);
-  });
-
   it("do not leave the nodes that the job names", async () => {
-    const { grow, mesh } = await submitAmong(1, { kind: "nodes", nodes: [sampleNodeId(0)] });
+    const { binding, grow, mesh } = await submitAmong(1, { kind: "nodes", nodes: [sampleNodeId(0)] });
     await grow();
-    expect(await mesh.filesOf(sampleNodeId(1))).toEqual([]);
+    expect(mesh.readers(binding.digest)).toEqual([sampleNodeId(0)]);
+  });
+
+  it("do not follow another job that names their digest", async () => {
+    const { binding, grow, mesh } = await submitAmong(1, { kind: "nodes", nodes: [sampleNodeId(0)] });
+    mesh.standing.unshift({ binding, audience: { kind: "nodes", nodes: [sampleNodeId(1)] } });
+    await grow();
+    expect(mesh.readers(binding.digest)).toEqual([sampleNodeId(0)]);
   });
 });
 
-describe("a bad file of secrets", () => {
-  const node = sampleNodeId(0);
+describe("the shares of 0.4.0", () => {
+  const text = JSON.stringify({ jobId: "backup", salt: "c2FsdA==", isFixed: false, values });
+  const digest = hash("sha256", text);
+  const pads = [randomBytes(Buffer.byteLength(text)), randomBytes(Buffer.byteLength(text))] as const;
+  const last = Buffer.from(
+    Buffer.from(text).map((byte, at) => byte ^ pads[0].readUInt8(at) ^ pads[1].readUInt8(at)),
+  );
+  const parts: (string | null)[] = [...pads, last].map((part) => part.toString("base64"));
 
-  async function storeOnAll(count: number) {
-    const mesh = await startMesh(count);
-    const audience: Audience = { kind: "nodes", nodes: mesh.ids };
-    const binding = await mesh.distribute(audience);
-    return {
-      mesh,
-      path: join(mesh.diskOf(node).directory, binding.digest),
-      obtain: () => mesh.obtain(0, "backup", binding),
-      problems: () => secretProblems(mesh.at(0).deposits, [{ audience, binding, jobId: "backup" }], "pi-a"),
-    };
+  /** The first three of four nodes are the keepers, and only the first one runs. */
+  async function upgradeOne({ isStanding }: { readonly isStanding: boolean }) {
+    const mesh = await startMesh(4);
+    const binding = { names: Object.keys(values), digest, keepers: mesh.ids.slice(0, 3) };
+    const terms = { audience: anywhere, keepUntilMs: mesh.clock.now() + DAY_MS };
+    for (const index of [0, 1, 2])
+      await mesh.at(index).secrets.secrets.keep(keptSecretOf(digest, [parts.with(index, null)], terms));
+    mesh.standing.push({ binding, audience: anywhere });
+    const held = await Promise.all([0, 1].map((index) => mesh.at(index).secrets.held()));
+    if (!isStanding) mesh.standing.length = 0;
+    for (const id of mesh.ids.slice(1)) mesh.crash(id);
+    await mesh.clock.advance(120_000);
+    return { binding, held: held.flat(), mesh };
   }
 
-  it("is listed if it is damaged, until another node's copy has replaced it", async () => {
-    const { obtain, path, problems } = await storeOnAll(2);
-    await writeFile(path, "damaged");
-    expect(await problems()).toMatchObject([{ title: "pi-a cannot read the secrets of the job backup" }]);
-    expect(await obtain()).toEqual(values);
-    expect(await problems()).toEqual([]);
+  it("become the secret once a second keeper has been upgraded", async () => {
+    const { mesh } = await upgradeOne({ isStanding: true });
+    expect(mesh.readers(digest)).toEqual([]);
+    await mesh.start(sampleNodeId(1));
+    await mesh.clock.advance(120_000);
+    expect(
+      [0, 1].map((index) =>
+        mesh
+          .at(index)
+          .secrets.secrets.all()
+          .map(([each]) => each),
+      ),
+    ).toEqual([[digest], [digest]]);
   });
 
-  it("is named as the reason if no other node has a copy", async () => {
-    const { obtain, path } = await storeOnAll(1);
-    await writeFile(path, "damaged");
-    await expect(obtain()).rejects.toThrow("The file with the job's secrets is damaged");
+  it("are combined only by the node that runs a one-off job", async () => {
+    const { binding, mesh } = await upgradeOne({ isStanding: false });
+    for (const index of [2, 3]) await mesh.start(sampleNodeId(index));
+    await expect(mesh.obtain(3, "backup", binding)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    mesh.holders.set("jobs/backup", sampleNodeId(3));
+    expect(await mesh.obtain(3, "backup", binding)).toEqual(values);
   });
 
-  it.each(["file", "directory"])("holds up its job only while the %s cannot be read", async (kind) => {
-    const { mesh, obtain, path, problems } = await storeOnAll(1);
-    const blocked = kind === "file" ? path : dirname(path);
-    await rename(blocked, `${blocked}.intact`);
-    // Unlike permissions, a link to itself stops root too.
-    await symlink(blocked, blocked);
-    await mesh.restart(node);
-    await expect(obtain()).rejects.toMatchObject({ code: "UNAVAILABLE" });
-    expect(await problems()).toMatchObject([{ text: expect.stringContaining("cannot be read (ELOOP)") }]);
-
-    await rm(blocked);
-    await rename(`${blocked}.intact`, blocked);
-    expect(await problems()).toEqual([]);
-    expect(await obtain()).toEqual(values);
+  it("are restored from a backup of two keepers, despite a forged part", async () => {
+    const { binding, held } = await upgradeOne({ isStanding: true });
+    const copies = held.map(({ content, piece }) => ({
+      digest,
+      piece,
+      content: Buffer.from(content).toString("base64"),
+    }));
+    expect(savedValues("backup", binding, [{ digest, piece: 1, content: "AAAA" }, ...copies])).toEqual(
+      values,
+    );
+    expect(savedValues("backup", binding, copies.slice(0, 2))).toBeUndefined();
   });
 });
 
@@ -378,11 +351,9 @@ describe("stored secrets", () => {
   });
 
   it("are rejected with an error that states the limit when a node is full", async () => {
-    const mesh = await startMesh(2);
-    const full = new MeshError("RESOURCE_EXHAUSTED", "A node can store the secrets of at most 2048 jobs");
-    const add = vi.spyOn(DepositStore.prototype, "add").mockRejectedValue(full);
-    onTestFinished(() => add.mockRestore());
-    await expect(mesh.distribute(anywhere)).rejects.toThrow("at most 2048 jobs");
+    const mesh = await startMesh(1);
+    await mesh.at(0).secrets.deposit("x".repeat(4 * 1024 ** 2), {});
+    await expect(mesh.distribute(anywhere)).rejects.toThrow("at most 2048 jobs, and 4 MiB");
   });
 
   it("are deleted before they expire if their job has finished", async () => {
@@ -390,7 +361,7 @@ describe("stored secrets", () => {
     await mesh.distribute(anywhere);
     mesh.finished.add("jobs/backup");
     await mesh.clock.advance(SWEEP_INTERVAL_MS);
-    await expect.poll(() => mesh.filesOf(sampleNodeId(0))).toEqual([]);
+    await expect.poll(() => mesh.at(0).secrets.secrets.all()).toEqual([]);
   });
 
   it("are deleted once they have expired and no job needs them", async () => {
@@ -399,7 +370,7 @@ describe("stored secrets", () => {
     const countAfterSweep = async () => {
       await clock.advance(SWEEP_INTERVAL_MS);
       await mesh.restart(sampleNodeId(0));
-      return (await mesh.filesOf(sampleNodeId(0))).length;
+      return mesh.at(0).secrets.secrets.all().length;
     };
     const { digest } = await mesh.distribute(anywhere);
     expect(await countAfterSweep()).toBe(1);

@@ -4,7 +4,7 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import type { ClusterAccess } from "@pi-controller/kube";
 import type { CallContext, JobRuns } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
-import { backgroundService, type Service, Subscriptions } from "@pi-controller/runtime";
+import { backgroundService, type Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
 import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
@@ -26,7 +26,6 @@ import type { Runner } from "./runner/runner.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
 import type { SensorCommands } from "./sensors/sensor-commands.ts";
 import { jobRunsOf, serveScheduler } from "./serve.ts";
-import { standingJobsCollection } from "./standing-collection.ts";
 import { type ContainerTerminals, type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
 
 export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
@@ -80,7 +79,6 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   const attachments = jobAttachments(
     context,
     {
-      vault: context.vault,
       // If the scheduler could not start, nothing is thrown away.
       isNeeded: (sha256) => loader.loaded?.needs(sha256) ?? loader.hasJobs,
       matches: (selector, node) => selector === "" || labelMatcher(selector)(context.roster.get(node).value),
@@ -145,7 +143,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       },
     ],
     conflicts: async () => (await loader.loaded?.conflicts(context.signatures)) ?? [],
-    problems: jobProblemSource(context, loader, attachments.deposits),
+    problems: jobProblemSource(context, loader),
     metrics: () => loader.loaded?.metrics() ?? collectJobMetrics(NO_JOBS),
   };
 }
@@ -165,26 +163,17 @@ function containerSweep(
 function backupPart(
   context: Pick<FeatureContext, "documents" | "files" | "logger" | "nodes" | "timeZone">,
   loader: SchedulerLoader,
-  { deposits, inputs }: JobAttachments,
+  { inputs, secrets }: JobAttachments,
 ): BackupPart {
-  const { documents, files, nodes } = context;
-  const records = () => documents.mesh.collection(standingJobsCollection);
+  const { files, nodes } = context;
   const load = async () => {
     const { SavedAttachments } = await import("./saved-attachments.ts");
-    return new SavedAttachments({ deposits, files, inputs, published: () => records().all() });
+    return new SavedAttachments({ files, inputs });
   };
   const attachments: AttachmentsInBackups = {
     load,
-    async held() {
-      const scheduler = loader.isInUse ? await loader.load() : undefined;
-      if (scheduler === undefined || deposits.isEmpty) return [];
-      return (await load()).held(scheduler.standingSecrets().map(({ binding }) => binding.digest));
-    },
-    observe(listener) {
-      const subscriptions = new Subscriptions();
-      subscriptions.add(deposits.observe(listener), records().observe(listener));
-      return () => subscriptions.end();
-    },
+    held: () => secrets.held(),
+    observe: (listener) => secrets.secrets.observe(listener),
   };
   const loadZones = async () => {
     const { ZoneFollowers } = await import("@pi-controller/feature/zone-followers");

@@ -90,8 +90,16 @@ export const manifest = defineManifest({
     },
   ],
   stateFiles: {
-    /** The jobs that this node knows, its runs, and their secrets and files. Runs are not saved, and the part `job-directories` saves their directories. */
+    /** The jobs that this node knows, its runs, and their files. Runs are not saved, and the part `job-directories` saves their directories. */
     directory: { name: "jobs", backup: { part: "jobs" }, kind: "directory" },
+    /** The secrets of the jobs that this node runs or stands by for, encrypted. */
+    secrets: {
+      name: "job-secrets",
+      backup: { part: "jobs" },
+      ifLost: "jobs get their secrets from other nodes, or have to be submitted again",
+      whenFull: "refuse",
+      isSealed: true,
+    },
   },
   vaultSubject: "job secrets",
 });

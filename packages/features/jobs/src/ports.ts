@@ -82,6 +82,8 @@ export interface AttachmentsPort {
     /** Lets the holder of one more lock obtain them. */
     admit(binding: SecretsBinding, lock: string, call: CallContext): Promise<void>;
     obtain(jobId: string, binding: SecretsBinding, lock?: string): Promise<SecretValues>;
+    /** Called when a schedule or service has changed. */
+    update?(): void;
   };
   readonly inputs: {
     fetch(files: JobSpec["inputs"], signal: AbortSignal): Promise<readonly InputFile[]>;

@@ -46,7 +46,7 @@ import { JobRoles } from "./roles/job-roles.ts";
 import { ReplacedJobs } from "./roles/replaced-jobs.ts";
 import type { Runner } from "./runner/runner.ts";
 import { type Handlers, SchedulerRpc } from "./scheduler-rpc.ts";
-import type { StandingSecrets } from "./secrets/resharing.ts";
+import type { StandingSecrets } from "./secrets/messages.ts";
 import { SensorCommands } from "./sensors/sensor-commands.ts";
 import { SignedJobs } from "./signed-jobs.ts";
 import { StandingJobs } from "./standing-jobs.ts";
@@ -183,7 +183,7 @@ export class Scheduler implements Service {
 
   standingSecrets(): StandingSecrets[] {
     return this.standingJobs().flatMap((job) =>
-      job.secrets === undefined ? [] : [{ jobId: job.id, binding: job.secrets, audience: audienceOf(job) }],
+      job.secrets === undefined ? [] : [{ binding: job.secrets, audience: audienceOf(job) }],
     );
   }
 
@@ -241,6 +241,7 @@ export class Scheduler implements Service {
 
   #attend(job: AcceptedJob, duties: readonly Duty[]): void {
     const { id, state } = job;
+    if (isStanding(job)) this.#context.attachments?.secrets.update?.();
     if (isStanding(job)) this.#revocations.ensure();
     else if (state === "active" && duties.includes("execution")) this.#context.runner.warmUp();
     if (duties.includes("execution")) this.#executor.attend(id);

@@ -27,7 +27,7 @@ it("suggests --label when no node matches the selector", () => {
 
 it.each<[Partial<JobSpecInput>, number, string | undefined]>([
   [{ service: true }, 1, "only one node"],
-  [{ schedule: { cron: "@daily", timeZone: "UTC" }, placement: { kind: "all" } }, 2, "only two nodes"],
+  [{ schedule: { cron: "@daily", timeZone: "UTC" }, placement: { kind: "all" } }, 2, undefined],
   [{ service: true }, 3, undefined],
   [{ service: true, placement: { kind: "nodes", nodes: [sampleNodeId(0)] } }, 1, undefined],
   [{}, 1, undefined],

@@ -1,5 +1,4 @@
 // Hints for when `pictl run` does not do what its user probably meant.
-import { MAX_KEEPERS } from "../contract/attachments.ts";
 import { type Job, type JobSpec, jobKindOf } from "../contract/index.ts";
 
 const COMMAND_NOT_FOUND = 127;
@@ -29,7 +28,6 @@ export function noTargetsText({ needs, placement }: JobSpec): string | null {
 /** For a schedule or service with secrets. @param aliveNodes at its submission */
 export function fewKeepersHint(spec: JobSpec, aliveNodes: number): string | null {
   const hasKeepers = !["nodes", "cluster"].includes(spec.placement.kind);
-  if (!hasKeepers || jobKindOf(spec) === "once" || aliveNodes >= MAX_KEEPERS) return null;
-  const [keepers, which] = aliveNodes === 2 ? ["two nodes", "either"] : ["one node", "that node"];
-  return `The job's secrets are stored on only ${keepers}, so other nodes cannot get them while ${which} is down. They spread by themselves once more nodes are running`;
+  if (!hasKeepers || jobKindOf(spec) === "once" || aliveNodes > 1) return null;
+  return "The job's secrets are stored on only one node, so other nodes cannot get them while that node is down. They spread by themselves once more nodes are running";
 }

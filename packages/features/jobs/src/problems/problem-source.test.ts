@@ -22,7 +22,7 @@ it("lists a damaged job database across restarts, until its copy is deleted", as
           runner: new SimulatedRunner(context.clock),
         }),
       });
-      const problems = jobProblemSource(context, loader, { get: async () => undefined });
+      const problems = jobProblemSource(context, loader);
       return { jobs: { problems, services: [loader] } };
     },
   });

@@ -5,14 +5,12 @@ import { asSentence } from "@pi-controller/feature/sentence";
 import { formatDiskBytes, type MeshEvent } from "@pi-controller/schema";
 import type { SchedulerContext } from "../ports.ts";
 import type { SchedulerLoader } from "../scheduler-loader.ts";
-import type { DepositStore } from "../secrets/deposit-store.ts";
 import { ABOUT_JOBS } from "./about-jobs.ts";
 
 /** It never loads the scheduler, which is running wherever there are schedules or services. */
 export function jobProblemSource(
   { nodes }: Pick<SchedulerContext, "nodes">,
   loader: Pick<SchedulerLoader, "checkDamagedCopy" | "damagedCopy" | "failure" | "loaded">,
-  deposits: Pick<DepositStore, "get">,
 ): ProblemSource {
   const nodeName = (): string => nodes.nameOf(nodes.self);
   return {
@@ -24,10 +22,8 @@ export function jobProblemSource(
       const { damagedCopy, loaded } = loader;
       if (damagedCopy !== undefined) await loader.checkDamagedCopy();
       if (loaded === undefined) return [];
-      const { secretProblems } = await import("./secret-problems.ts");
       try {
-        const secrets = await secretProblems(deposits, loaded.standingSecrets(), nodeName());
-        return [...loaded.problems(), ...secrets];
+        return loaded.problems();
       } catch (error) {
         if (!isDamage(error)) throw error;
         return [failedScheduler(nodeName(), "Its job database is damaged")];

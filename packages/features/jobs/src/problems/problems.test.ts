@@ -34,7 +34,7 @@ function incidentsIn(mesh: JobMesh): string[] {
     failure: undefined,
     loaded: undefined,
   };
-  const source = jobProblemSource(mesh.peer("a").contextOf(manifest), loader, { get: async () => undefined });
+  const source = jobProblemSource(mesh.peer("a").contextOf(manifest), loader);
   return [...new Set(mesh.events.flatMap((event) => source.incidentOf?.(event)?.title ?? []))];
 }
 

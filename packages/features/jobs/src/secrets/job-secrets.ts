@@ -1,31 +1,58 @@
-import { hash, randomBytes } from "node:crypto";
-import type { MeshContext } from "@pi-controller/feature";
-import { answerRequest, askPeer, encodeJson, type IncomingRequest, readPayload } from "@pi-controller/mesh";
+import { isDeepStrictEqual } from "node:util";
+import type { FeatureContext } from "@pi-controller/feature";
+import type { HeldSecret } from "@pi-controller/feature/escrow";
+import {
+  type Candidate,
+  digestOfSecret,
+  type KeptSecret,
+  newSalt,
+  type Placement,
+  Secrets,
+  type SecretsContext,
+  secretsFormat,
+} from "@pi-controller/feature/secrets";
 import type { CallContext } from "@pi-controller/procedures";
-import { errorMessage, RateLimiter, rendezvousOrder } from "@pi-controller/runtime";
-import { MeshError, type NodeId, requireNoWait } from "@pi-controller/schema";
+import {
+  attemptEach,
+  errorCode,
+  errorMessage,
+  RateLimiter,
+  rendezvousOrder,
+  SerialQueue,
+  type Service,
+  Subscriptions,
+} from "@pi-controller/runtime";
+import { MeshError, type NodeId, parseJson, requireNoWait } from "@pi-controller/schema";
 import { MAX_KEEPERS, type SecretsBinding, type SecretValues } from "../contract/attachments.ts";
-import type { DepositStore } from "./deposit-store.ts";
+import { Sweeper } from "../files/sweeper.ts";
+import type { manifest } from "../manifest.ts";
+import { FormerShares, jobDigestOf } from "../migrations/shares.ts";
 import {
   type Audience,
   admitLock,
   type Bundle,
   bundleSchema,
-  type Deposit,
   depositSecrets,
-  type ShareRequest,
-  shareMethod,
+  MAX_EXTRA_LOCKS,
+  type StandingSecrets,
+  type Terms,
+  termsSchema,
 } from "./messages.ts";
-import { combine, type Share, sharesOf, split } from "./shares.ts";
 
-export interface JobSecretsComponents
-  extends Pick<MeshContext, "calls" | "clock" | "logger" | "network" | "nodes" | "now" | "trust"> {
-  readonly store: Pick<DepositStore, "get" | "update">;
+export interface JobSecretsPorts {
   /** Whether a node's labels match a selector now. */
   readonly matches: (selector: string, node: NodeId) => boolean;
   /** The node that holds a lock, according to a majority of voters. */
   readonly lockHolder: (name: string) => Promise<NodeId | undefined>;
+  /** Whether the one-off job that has this lock has finished. */
+  readonly hasFinished: (lock: string) => Promise<boolean>;
+  /** Whether a job that this node knows still names this hash, as the digest of its secrets or as an input file. */
+  readonly isNeeded: (sha256: string) => boolean;
+  readonly standingSecrets: () => Promise<readonly StandingSecrets[]>;
 }
+
+export type JobSecretsContext = SecretsContext &
+  Pick<FeatureContext<typeof manifest>, "calls" | "now" | "state">;
 
 export interface SecretsToDistribute {
   readonly jobId: string;
@@ -35,85 +62,154 @@ export interface SecretsToDistribute {
   readonly keepUntilMs: number;
 }
 
-const NOBODY: Audience = { kind: "nodes", nodes: [] };
+export const MAX_DEPOSITS = 2_048;
+/** They are in memory, and in one file. */
+export const MAX_DEPOSITED_BYTES = 4 * 1024 ** 2;
 /** Long enough for a new job to reach the nodes that hold its secrets, so that they see that it needs them. */
-export const MIN_KEEP_MS = 3_600_000;
+const MIN_KEEP_MS = 3_600_000;
 /** Short, so that a submission can try other keepers within its own deadline. */
 const DEPOSIT_TIMEOUT_MS = 2_500;
-const SHARE_TIMEOUT_MS = 5_000;
-/** Each request may cost a disk read and a majority read of a lock. */
-const SHARE_REQUESTS = { perSecond: 50, burst: 200, maxSenders: 1_024 };
+/** Each request may cost a majority read of a lock. */
+const REQUESTS = { perSecond: 50, burst: 200, maxSenders: 1_024 };
 
 /**
- * A job's keepers today: the signed ones that are still members, then the oldest other members. Every node computes the same
- * list without talking to others, and a node that joins displaces nobody.
+ * Brings a job's secrets to the nodes that run it. Known targets get them directly. Otherwise three keepers stand by, and hand
+ * them only to a node that may run the job at that moment.
  */
-export function keepersOf(
-  { nodes, trust }: Pick<MeshContext, "nodes" | "trust">,
-  { keepers }: SecretsBinding,
-): readonly NodeId[] {
-  const seniority = (node: NodeId) => `${trust.view.members.get(node)?.issuedAt}/${node}`;
-  const members = nodes.all().toSorted((one, other) => (seniority(one) < seniority(other) ? -1 : 1));
-  return [...new Set([...keepers.filter((node) => members.includes(node)), ...members])].slice(
-    0,
-    MAX_KEEPERS,
-  );
-}
+export class JobSecrets implements Service {
+  readonly name = "job secrets";
+  readonly secrets: Secrets;
+  readonly #components: JobSecretsContext & JobSecretsPorts;
+  readonly #shares: FormerShares;
+  readonly #rate = new RateLimiter(REQUESTS);
+  readonly #changes = new SerialQueue();
+  readonly #sweeper: Sweeper;
+  readonly #subscriptions = new Subscriptions();
+  #standing: readonly StandingSecrets[] = [];
 
-/**
- * Brings a job's secrets to the nodes that run it, and to no other. Known targets get them directly. Otherwise three keepers
- * get a share each, and hand it only to a node that may run the job at that moment.
- */
-export class JobSecrets {
-  readonly #components: JobSecretsComponents;
-  readonly #rate = new RateLimiter(SHARE_REQUESTS);
-
-  constructor(components: JobSecretsComponents) {
+  constructor(components: JobSecretsContext & JobSecretsPorts) {
+    const mayFetch = (node: NodeId, { note }: KeptSecret, lock: unknown) => this.#mayFetch(node, note, lock);
     this.#components = components;
+    this.secrets = new Secrets(components, {
+      name: "jobs",
+      file: components.state.open("secrets", secretsFormat),
+      prepare: async () => (this.#standing = await components.standingSecrets()),
+      placementOf: (secret) => this.#placementOf(secret),
+      mayFetch,
+    });
+    this.#shares = new FormerShares({ ...components, mayFetch, secrets: this.secrets });
+    this.#sweeper = new Sweeper(components, () => this.#sweep());
+  }
+
+  async start(): Promise<void> {
+    this.#subscriptions.add(
+      this.secrets.observe(() => {
+        if (this.secrets.all().length > 0) this.#sweeper.schedule();
+      }),
+    );
+    await this.#shares.start();
+    await this.secrets.start();
+  }
+
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#sweeper.stop();
+    await Promise.all([this.#shares.stop(), this.secrets.stop(), this.#changes.drained()]);
+  }
+
+  /** Call it when a schedule or service has changed. */
+  update(): void {
+    this.secrets.update();
+  }
+
+  /** Those of schedules and services, for backups. */
+  async held(): Promise<HeldSecret[]> {
+    return [...(await this.secrets.forBackups.held()), ...(await this.#shares.held())];
   }
 
   /**
    * Stores secrets on other nodes for a job that is about to be signed.
    *
    * @returns the binding that replaces them in the signed job
-   * @throws MeshError UNAVAILABLE if neither a target nor two keepers can store them; RESOURCE_EXHAUSTED if they are full
+   * @throws MeshError UNAVAILABLE if no node can store them; RESOURCE_EXHAUSTED if the nodes are full
    */
   async distribute(secrets: SecretsToDistribute, call: CallContext): Promise<SecretsBinding> {
     const { audience, jobId, values } = secrets;
-    const { nodes, now } = this.#components;
-    const salt = randomBytes(32).toString("base64");
-    const bundle = encodeJson({ jobId, salt, isFixed: audience.kind !== "lock", values } satisfies Bundle);
-    const whole: Deposit = {
-      digest: hash("sha256", bundle),
-      share: split(bundle),
-      audience,
-      keepUntilMs: Math.max(secrets.keepUntilMs, now() + MIN_KEEP_MS),
-    };
-    // A mesh of one node has nobody to share with.
-    const targets = audience.kind === "nodes" ? audience.nodes : nodes.all().length === 1 ? [nodes.self] : [];
-    const reached = await Promise.all(targets.map((node) => this.#depositAtFirst([node], whole, call)));
+    const { calls, nodes, now } = this.#components;
+    const bundle: Bundle = { jobId, salt: newSalt(), isFixed: audience.kind !== "lock", values };
+    const text = JSON.stringify(bundle);
+    const terms = { audience, keepUntilMs: Math.max(secrets.keepUntilMs, now() + MIN_KEEP_MS) };
+    const failures: unknown[] = [];
+    async function depositAtFirst(candidates: Iterable<NodeId>): Promise<NodeId[]> {
+      for (const node of candidates) {
+        try {
+          await calls.call(depositSecrets, { node, text, terms }, { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS });
+          return [node];
+        } catch (error) {
+          failures.push(error);
+        }
+      }
+      return [];
+    }
+    const depositAtEach = async (lists: readonly Iterable<NodeId>[]) =>
+      (await Promise.all(lists.map(depositAtFirst))).flat().slice(0, MAX_KEEPERS);
     // Targets that have the secrets pass them on to those that were away.
-    const holders = reached.filter((node) => node !== undefined).slice(0, MAX_KEEPERS);
-    const keepers = holders.length > 0 ? holders : await this.#depositShares(whole, call);
-    return { names: Object.keys(values).toSorted(), digest: whole.digest, keepers };
+    const reached = await depositAtEach(
+      audience.kind === "nodes" ? audience.nodes.map((node) => [node]) : [],
+    );
+    // One iterator for all keepers. A node that is not known to be alive comes last, since it may well answer.
+    const others = this.#aliveFirst(rendezvousOrder("jobs\0", nodes.all())).values();
+    const keepers = reached.length > 0 ? reached : await depositAtEach(Array(MAX_KEEPERS).fill(others));
+    if (keepers.length > 0)
+      return { names: Object.keys(values).toSorted(), digest: digestOfSecret(text), keepers };
+    const full = failures.find((error) => errorCode(error) === "RESOURCE_EXHAUSTED");
+    const message = `Could not store the job's secrets: ${errorMessage(full ?? failures.at(-1))}`;
+    throw new MeshError(full === undefined ? "UNAVAILABLE" : "RESOURCE_EXHAUSTED", message);
+  }
+
+  /** Handles `depositSecrets`. The first terms stay, since later ones could widen the audience. @throws MeshError RESOURCE_EXHAUSTED */
+  deposit(text: string, terms: unknown): Promise<void> {
+    return this.#changes.run(async () => {
+      await this.secrets.load();
+      if (this.secrets.get(digestOfSecret(text)) !== undefined) return;
+      const held = this.secrets.all();
+      const bytes = held.reduce((sum, [, each]) => sum + each.text.length, text.length);
+      if (held.length < MAX_DEPOSITS && bytes <= MAX_DEPOSITED_BYTES)
+        return this.secrets.keep({ text, note: terms });
+      const limits = `${MAX_DEPOSITS} jobs, and ${MAX_DEPOSITED_BYTES / 1024 ** 2} MiB`;
+      throw new MeshError("RESOURCE_EXHAUSTED", `A node can store the secrets of at most ${limits}`);
+    });
   }
 
   /**
    * Lets the holder of another lock obtain a job's secrets, for an extra run that a user starts by hand.
    *
-   * @throws MeshError UNAVAILABLE if too few keepers are reachable
+   * @throws MeshError UNAVAILABLE if no keeper is reachable
    */
   async admit(binding: SecretsBinding, lock: string, call: CallContext): Promise<void> {
     const { calls } = this.#components;
-    const { digest, keepers } = binding;
     const results = await Promise.allSettled(
-      keepersOf(this.#components, binding).map((node) =>
-        calls.call(admitLock, { node, digest, lock }, { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS }),
+      this.#sourcesOf(binding).map((node) =>
+        calls.call(
+          admitLock,
+          { node, digest: binding.digest, lock },
+          { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS },
+        ),
       ),
     );
-    if (results.filter(({ status }) => status === "fulfilled").length < Math.min(keepers.length, 2)) {
-      throw new MeshError("UNAVAILABLE", "Too few of the nodes that store the job's secrets responded");
-    }
+    if (results.every(({ status }) => status === "rejected"))
+      throw new MeshError("UNAVAILABLE", "None of the nodes that store the job's secrets responded");
+  }
+
+  /** Handles `admitLock`. @throws MeshError NOT_FOUND */
+  addLock(digest: string, lock: string): Promise<void> {
+    return this.#changes.run(async () => {
+      const secret = this.secrets.all().find((entry) => jobDigestOf(entry) === digest)?.[1];
+      const terms = termsSchema.safeParse(secret?.note).data;
+      if (!secret || !terms) throw new MeshError("NOT_FOUND", "This node does not have the job's secrets");
+      const extraLocks = [...(terms.extraLocks ?? []), lock].slice(-MAX_EXTRA_LOCKS);
+      await this.secrets.keep({ ...secret, note: { ...terms, extraLocks } });
+    });
   }
 
   /**
@@ -121,165 +217,85 @@ export class JobSecrets {
    *
    * @param binding from the verified job
    * @param lock the name of the lock that it holds, if that was passed to `admit`
-   * @throws MeshError UNAVAILABLE if too few keepers hand over their shares, which may pass; PERMISSION_DENIED if the secrets
-   *   were given for another job
+   * @throws MeshError UNAVAILABLE if no keeper hands them over, which may pass; PERMISSION_DENIED if they were given for another job
    */
   async obtain(jobId: string, binding: SecretsBinding, lock?: string): Promise<SecretValues> {
-    const { nodes, store } = this.#components;
-    const problems: string[] = [];
-    // The other keepers may make up for this node's file.
-    const own = await store.get(binding.digest).catch((error: unknown) => {
-      problems.push(`${nodes.nameOf(nodes.self)}: ${errorMessage(error)}`);
-      return undefined;
-    });
-    const shares = own === undefined ? [] : [own.share];
-    const local = combine(shares, binding.digest);
-    const bytes = local ?? (await this.#collect(binding, lock, shares, problems));
-    const bundle = readPayload(bundleSchema, bytes);
+    const own = this.secrets.get(binding.digest);
+    const { note, text } = own ?? (await this.#fetch(binding, lock));
+    const bundle = bundleSchema.safeParse(parseJson(text)).data;
     if (bundle?.jobId !== jobId)
       throw new MeshError("PERMISSION_DENIED", "The secrets belong to another job");
-    if (local === undefined && bundle.isFixed) await this.#keepCopy(binding.digest, bytes);
+    // Later runs on this node then need no keeper.
+    if (own === undefined && bundle.isFixed)
+      await this.deposit(text, note).catch((error: unknown) =>
+        this.#components.logger.warn({ error }, "Could not store a job's secrets for later runs"),
+      );
     return bundle.values;
   }
 
-  /**
-   * Answers another node's request for this node's share.
-   *
-   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, RESOURCE_EXHAUSTED, INVALID_ARGUMENT; and as `DepositStore.get`
-   */
-  async answer({ from, payload }: Pick<IncomingRequest, "from" | "payload">): Promise<Uint8Array> {
-    requireNoWait(this.#rate.take(from, this.#components.clock.monotonic()), "Too many requests for secrets");
-    return answerRequest(shareMethod, payload, (request) => this.#shareFor(from, request));
-  }
-
-  async #shareFor(from: NodeId, request: ShareRequest): Promise<Share> {
-    const deposit = await this.#components.store.get(request.digest);
-    if (deposit === undefined)
-      throw new MeshError("NOT_FOUND", "This node has no share of the job's secrets");
-    if (!(await this.#includes(deposit, from, request.lock))) {
-      throw new MeshError("PERMISSION_DENIED", "Could not confirm that the requesting node may run the job");
+  async #fetch(binding: SecretsBinding, lock: string | undefined): Promise<KeptSecret> {
+    const { nodes } = this.#components;
+    const sources = this.#sourcesOf(binding);
+    try {
+      return await this.secrets.fetch(binding.digest, sources, () => lock);
+    } catch (error) {
+      const combined = await this.#shares.collect(binding, lock);
+      if (combined !== undefined) return combined;
+      const down = sources.filter((node) => !nodes.isAlive(node)).map((node) => nodes.nameOf(node));
+      const advice = down.length === 0 ? "If that lasts," : `Start ${down.join(" or ")}, or`;
+      throw new MeshError(
+        "UNAVAILABLE",
+        `Could not fetch the job's secrets from the nodes that store them (${errorMessage(error)}). ${advice} submit the job again with its secrets`,
+      );
     }
-    return deposit.share;
   }
 
-  /** Stores the whole secrets, so that later runs on this node need no keeper. */
-  async #keepCopy(digest: string, bundle: Uint8Array): Promise<void> {
-    const { logger, now, store } = this.#components;
-    const terms = { audience: NOBODY, keepUntilMs: now() + MIN_KEEP_MS };
-    await store
-      .update(digest, (own) => ({ ...terms, ...own, digest, share: split(bundle) }))
-      .catch((error: unknown) => logger.warn({ error }, "Could not store a job's secrets for later runs"));
+  /** The secrets of a one-off job have no receipts, so only the job names their keepers. */
+  #sourcesOf({ digest, keepers }: SecretsBinding): NodeId[] {
+    const signed = keepers.filter((node) => this.#components.nodes.all().includes(node));
+    return this.#aliveFirst([...new Set([...this.secrets.holdersOf(digest), ...signed])]);
   }
 
-  async #includes(
-    { audience, extraLocks = [] }: Deposit,
-    node: NodeId,
-    lock: string | undefined,
-  ): Promise<boolean> {
+  #aliveFirst(candidates: readonly NodeId[]): NodeId[] {
+    const { nodes } = this.#components;
+    return candidates.toSorted((one, other) => Number(nodes.isAlive(other)) - Number(nodes.isAlive(one)));
+  }
+
+  async #mayFetch(node: NodeId, note: unknown, lock: unknown): Promise<boolean> {
+    const { clock, lockHolder, matches } = this.#components;
+    requireNoWait(this.#rate.take(node, clock.monotonic()), "Too many requests for secrets");
+    const { audience, extraLocks = [] } = termsSchema.parse(note);
     if (audience.kind === "nodes") return audience.nodes.includes(node);
-    if (audience.kind === "selector") return this.#components.matches(audience.selector, node);
-    const name = lock !== undefined && extraLocks.includes(lock) ? lock : audience.name;
-    return (await this.#components.lockHolder(name)) === node;
+    if (audience.kind === "selector") return matches(audience.selector, node);
+    return (await lockHolder(extraLocks.find((each) => each === lock) ?? audience.name)) === node;
   }
 
-  async #depositShares(whole: Deposit, call: CallContext): Promise<NodeId[]> {
-    const { nodes } = this.#components;
-    // Nodes that are not known to be alive come last: a suspect may well answer, and a call to a node that is down fails at
-    // once.
-    const ordered = rendezvousOrder(`${whole.digest}/`, nodes.all()).toSorted(
-      (one, other) => Number(nodes.isAlive(other)) - Number(nodes.isAlive(one)),
-    );
-    // One iterator for all shares: no node is offered two, not even one whose answer was lost.
-    const candidates = ordered.values();
-    const failures: unknown[] = [];
-    const stored = await Promise.all(
-      sharesOf(whole.share).map((share) =>
-        this.#depositAtFirst(candidates, { ...whole, share }, call, failures),
-      ),
-    );
-    const keepers = stored.filter((node) => node !== undefined);
-    if (keepers.length >= 2) return keepers;
-    const full = failures.find((error) => error instanceof MeshError && error.code === "RESOURCE_EXHAUSTED");
-    if (full !== undefined)
-      throw new MeshError("RESOURCE_EXHAUSTED", `Could not store the job's secrets: ${errorMessage(full)}`);
-    throw new MeshError(
-      "UNAVAILABLE",
-      "Could not store the job's secrets: this requires a node that will run the job, or two available nodes that support jobs",
-    );
+  /** Only the secrets of schedules and services are passed on. `#sweep` erases the others. */
+  #placementOf({ digest, isHeld, note }: Candidate): Placement | "kept" | undefined {
+    const { matches, nodes } = this.#components;
+    const { audience } = this.#standing.find(({ binding }) => binding.digest === digest) ?? {};
+    // Digests are public, so another job could name these secrets with nodes of its own choice.
+    if (audience === undefined || !isDeepStrictEqual(audience, termsSchema.safeParse(note).data?.audience))
+      return isHeld ? "kept" : undefined;
+    if (audience.kind === "nodes") return { recipients: audience.nodes, copies: 0 };
+    return { isUsedHere: audience.kind === "selector" && matches(audience.selector, nodes.self) };
   }
 
-  /** @param failures gets the error of each candidate that fails. @returns the first that stored the deposit */
-  async #depositAtFirst(
-    candidates: Iterable<NodeId>,
-    deposit: Deposit,
-    call: CallContext,
-    failures: unknown[] = [],
-  ): Promise<NodeId | undefined> {
-    const { calls, logger } = this.#components;
-    for (const node of candidates) {
-      try {
-        await calls.call(depositSecrets, { node, deposit }, { ...call, timeoutMs: DEPOSIT_TIMEOUT_MS });
-        return node;
-      } catch (error) {
-        failures.push(error);
-        logger.debug({ error, node }, "Could not store a job's secrets on a node");
-      }
-    }
-    return undefined;
+  async #sweep(): Promise<boolean> {
+    const { isNeeded } = this.#components;
+    await attemptEach(this.secrets.all(), async (entry) => {
+      const [digest, { note }] = entry;
+      const isNamed = () => isNeeded(jobDigestOf(entry));
+      if (!isNamed() && !(await this.#mayBeNeeded(termsSchema.safeParse(note).data)) && !isNamed())
+        await this.secrets.erase(digest);
+    });
+    return this.secrets.all().length > 0;
   }
 
-  /** Adds to `shares` and `problems`, which start with those of this node. */
-  async #collect(
-    binding: SecretsBinding,
-    lock: string | undefined,
-    shares: Share[],
-    problems: string[],
-  ): Promise<Buffer> {
-    const { nodes } = this.#components;
-    const request = { digest: binding.digest, lock };
-    const keepers = keepersOf(this.#components, binding);
-    // A node that was admitted under a wrong clock can displace a keeper, which still has its share.
-    const hasChanged = keepers.some((node) => !binding.keepers.includes(node));
-    const others = nodes.all().filter((node) => hasChanged && !keepers.includes(node) && nodes.isAlive(node));
-    const secret =
-      (await this.#ask(keepers, request, shares, problems)) ?? (await this.#ask(others, request, shares, []));
-    if (secret !== undefined) return secret;
-    const reasons =
-      problems.length > 0 ? problems.toSorted().join("; ") : "their shares are missing or damaged";
-    const down = keepers.filter((keeper) => !nodes.isAlive(keeper)).map((keeper) => nodes.nameOf(keeper));
-    const hasLostKeeper = binding.keepers.some((node) => !keepers.includes(node));
-    const lost = hasLostKeeper
-      ? ". One of them has left the mesh: submit the job again with its secrets"
-      : "";
-    const advice =
-      down.length === 0 ? lost : `. Start ${down.join(" or ")}, or submit the job again with its secrets`;
-    throw new MeshError(
-      "UNAVAILABLE",
-      `Could not fetch the job's secrets from the nodes that store them (${reasons})${advice}`,
-    );
-  }
-
-  /** Asks the nodes at once, and returns as soon as their shares suffice. It adds to `shares` and `problems`. */
-  #ask(
-    keepers: readonly NodeId[],
-    request: ShareRequest,
-    shares: Share[],
-    problems: string[],
-  ): Promise<Buffer | undefined> {
-    const { network, nodes } = this.#components;
-    const { promise, resolve } = Promise.withResolvers<Buffer | undefined>();
-    const ask = async (keeper: NodeId): Promise<void> => {
-      try {
-        shares.push(await askPeer(network, keeper, shareMethod, request, { timeoutMs: SHARE_TIMEOUT_MS }));
-        const secret = combine(shares, request.digest);
-        if (secret !== undefined) resolve(secret);
-      } catch (error) {
-        problems.push(`${nodes.nameOf(keeper)}: ${errorMessage(error)}`);
-      }
-    };
-    void Promise.all(keepers.filter((keeper) => keeper !== nodes.self).map(ask)).then(() =>
-      resolve(undefined),
-    );
-    return promise;
+  /** A keeper need not know the job, but the job's lock tells it when the job has finished. */
+  async #mayBeNeeded(terms: Terms | undefined): Promise<boolean> {
+    const { hasFinished, trust } = this.#components;
+    if (terms === undefined || terms.keepUntilMs <= trust.clock.retentionNow()) return false;
+    return terms.audience.kind !== "lock" || !(await hasFinished(terms.audience.name).catch(() => false));
   }
 }

@@ -1,10 +1,8 @@
 // Messages and stored records for job secrets.
-import { type PeerInput, peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
 import { nodeIdSchema, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
-import { MAX_KEEPERS, MAX_SECRETS_BYTES, secretValuesSchema } from "../contract/attachments.ts";
-import { PART_COUNT } from "./shares.ts";
+import { MAX_SECRETS_BYTES, type SecretsBinding, secretValuesSchema } from "../contract/attachments.ts";
 
 export const MAX_EXTRA_LOCKS = 32;
 const lockNameSchema = z.string().max(256);
@@ -19,7 +17,7 @@ const audienceSchema = z.discriminatedUnion("kind", [
 ]);
 export type Audience = z.infer<typeof audienceSchema>;
 
-/** The text that is hashed and split. The salt is part of it, so the digest cannot be used to test a guess. */
+/** The text of a job's secret. The salt is part of it, so the digest cannot be used to test a guess. */
 export const bundleSchema = z.object({
   jobId: z.string(),
   salt: z.string(),
@@ -29,33 +27,34 @@ export const bundleSchema = z.object({
 });
 export type Bundle = z.infer<typeof bundleSchema>;
 
-/** Base64 adds a third, and the rest is room for the bundle's other fields. */
-const MAX_PART_LENGTH = MAX_SECRETS_BYTES * 1.5;
-const shareSchema = z.array(z.base64().max(MAX_PART_LENGTH).nullable()).length(PART_COUNT).readonly();
-
-/** One node's stored share of one job's secrets. */
-export const depositSchema = z.object({
-  digest: sha256Schema,
-  share: shareSchema,
+/** The note of a job's secret. A holder need not know the job. */
+export const termsSchema = z.looseObject({
   audience: audienceSchema,
   /** The locks of recent runs that a user has started by hand, which count like the audience's own. */
   extraLocks: z.array(lockNameSchema).max(MAX_EXTRA_LOCKS).readonly().optional(),
-  /** On a second keeper that has the whole secrets: the share that replaces them once there is a third keeper. */
-  finalShare: shareSchema.optional(),
-  /** The later keepers that have their share. They are never sent this one again. */
-  confirmedKeepers: z.array(nodeIdSchema).max(MAX_KEEPERS).readonly().optional(),
-  /** Mesh time. After it, the deposit is kept only while a job needs it. */
+  /** Mesh time. After it, the secret is kept only while a job needs it. */
   keepUntilMs: z.number(),
 });
-export type Deposit = z.infer<typeof depositSchema>;
+export type Terms = z.infer<typeof termsSchema>;
+
+/** The secrets of a schedule or service that this node has verified. */
+export interface StandingSecrets {
+  readonly binding: SecretsBinding;
+  readonly audience: Audience;
+}
 
 /** A procedure, so that only a user who may submit jobs can leave anything on a node. */
 export const depositSecrets = procedure({
   name: "job-secrets.deposit",
-  summary: "Store a job's secrets, or a share of them, on a node",
-  input: z.strictObject({ node: nodeIdSchema, deposit: depositSchema }),
+  summary: "Store a job's secrets on a node",
+  input: z.strictObject({
+    node: nodeIdSchema,
+    text: z.string().max(2 * MAX_SECRETS_BYTES),
+    terms: termsSchema,
+  }),
   output: z.null(),
   right: { verb: "create", resource: "job-execution" },
+  idempotency: "none",
   isPart: true,
   at: ({ node }) => node,
 });
@@ -69,21 +68,4 @@ export const admitLock = procedure({
   right: depositSecrets.right,
   isPart: true,
   at: ({ node }) => node,
-});
-
-/** A request from node to node, because no user is present when a job starts. */
-export const shareMethod = peerMethod({
-  name: "job-secrets.share",
-  input: z.object({ digest: sha256Schema, lock: lockNameSchema.optional() }),
-  output: shareSchema,
-  maxRequestBytes: 1_024,
-});
-export type ShareRequest = PeerInput<typeof shareMethod>;
-
-/** Sends a keeper's share to a new keeper, which answers whether it has its own now. */
-export const offerMethod = peerMethod({
-  name: "job-secrets.offer",
-  input: z.object({ digest: sha256Schema, share: shareSchema }),
-  output: z.boolean(),
-  maxRequestBytes: PART_COUNT * MAX_PART_LENGTH + 1_024,
 });

@@ -12,13 +12,14 @@ type Store<Spec extends object> = ResourceStore<Spec, unknown>;
 
 /** For `Feature.conflicts`. */
 export function conflictsOf<Spec extends object>(store: Store<Spec>): Conflict[] {
-  return partsIn(store).flatMap(([winner, ...losers]) =>
+  const conflicts = partsIn(store).flatMap(([winner, ...losers]) =>
     losers
       .filter((lost, index) =>
         [winner, ...losers.slice(0, index)].every((other) => !hasSameOutcome(store, lost, other)),
       )
       .map((lost) => conflictOf(store, lost, winner)),
   );
+  return conflicts.sort((one, other) => (one.key < other.key ? -1 : 1));
 }
 
 /** For `Feature.signedRecords`. Lost edits and deletions are listed too, since new nodes have to verify them. */

@@ -34,7 +34,7 @@ it("a new node accepts a removed user's records, but not one that only claims to
   home = cleanup.peer(await home.again());
   const { apiToken, password } = home.access;
   await sendWith(home, bearerOf(apiToken))("POST", `users/${mona.id}/remove`, { password });
-  shed = cleanup.peer(await shed.again());
+  shed = cleanup.peer(await shed.again(["--join", home.meshAddress]));
   await allConnected([home, shed]);
 
   const attic = await joinNode(cleanup, home, "attic");

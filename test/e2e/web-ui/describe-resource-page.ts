@@ -1,9 +1,13 @@
+import { putRole } from "@pi-controller/access/contract";
+import { deleteFlag, setFlag } from "@pi-controller/flags/contract";
+import type { Rule } from "@pi-controller/schema";
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { expectAccessible } from "../../support/accessibility.ts";
 import { nodeOf } from "../../support/acts.ts";
 import { expectFits, openAsAdmin } from "../../support/browser.ts";
 import { Cleanup, type PeerProcess } from "../../support/peer-process.ts";
+import { clientOf } from "../../support/pins.ts";
 import type { OneNodeUi } from "./shared.ts";
 
 /** The browser logs the refusal of a stale revision, and each look at a deleted resource. */
@@ -17,14 +21,9 @@ const field = (label: string) => page.getByLabel(label, { exact: true });
 const read = async (path: string) => (await peer.request(`/api/v2/${path}`)).body;
 const untilClosed = () => page.getByRole("dialog").waitFor({ state: "detached" });
 
-async function patch(path: string, body: object): Promise<void> {
-  const answer = await peer.send("PATCH", `/api/v2/${path}`, body);
-  expect(answer.status, JSON.stringify(answer.body)).toBe(200);
-}
-
 /** Opens the list of flags, after one has been given these values in turn. */
 async function openFlag(name: string, ...values: number[]): Promise<void> {
-  for (const value of values) await patch(`flags/${name}`, { value, description: "Minutes" });
+  for (const value of values) await clientOf(peer).call(setFlag, { name, value, description: "Minutes" });
   await page.goto(`${peer.url}/flags`);
 }
 
@@ -48,12 +47,13 @@ export function describeResourcePage(ui: () => OneNodeUi): void {
 function describeForms(): void {
   it("does not give back a right that was removed while a role's form was open", async () => {
     const { password } = peer.access;
-    const [seeing, changing] = ["list", "update"].map((verb) => ({ verbs: [verb], resources: ["nodes"] }));
-    await patch("roles/gardener", { rules: [seeing, changing], password });
+    const seeing: Rule = { verbs: ["list"], resources: ["nodes"] };
+    const changing: Rule = { verbs: ["update"], resources: ["nodes"] };
+    await clientOf(peer).call(putRole, { name: "gardener", rules: [seeing, changing], password });
     await page.goto(`${peer.url}/security/roles`);
     await button("Change gardener").click();
     await field("Description (optional)").fill("Waters the plants");
-    await patch("roles/gardener", { rules: [seeing], password });
+    await clientOf(peer).call(putRole, { name: "gardener", rules: [seeing], password });
     await field("Your password").fill(password);
     await button("Save").click();
     await page
@@ -89,7 +89,7 @@ function describeForms(): void {
     await openFlag("shared", 1);
     await button("Edit… shared").click();
     await field("Value").fill("2");
-    await patch("flags/shared", { description: "Hours" });
+    await clientOf(peer).call(setFlag, { name: "shared", description: "Hours" });
     await button("Save").click();
     await page.getByText(/Somebody else has changed this flag.* by admin/).waitFor();
     await button("Save").click();
@@ -130,9 +130,9 @@ function describeHistory(): void {
   });
 
   it("brings back a flag that was deleted elsewhere, from a history that names its node", async () => {
-    await patch("flags/gone", { value: 1 });
-    await patch("flags/gone", { overrides: [{ node: await nodeOf(peer), value: 2 }] });
-    await peer.request("/api/v2/flags/gone", { method: "DELETE" });
+    await clientOf(peer).call(setFlag, { name: "gone", value: 1 });
+    await clientOf(peer).call(setFlag, { name: "gone", overrides: [{ node: await nodeOf(peer), value: 2 }] });
+    await clientOf(peer).call(deleteFlag, { name: "gone" });
     await page.goto(`${peer.url}/flags`);
     await button("Bring back… a deleted flag").click();
     await field("Name").fill("gone");

@@ -18,8 +18,10 @@ import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { Field, FileField, useDraft } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import type { DialogCallbacks } from "../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import type { Resource } from "../resources/resource.ts";
+import { useControls } from "../resources/use-controls.tsx";
 import { useLoaded, useNodes, useSession } from "../session/session-context.ts";
 import { type ReleaseVersion, versionsOf } from "./release-versions.ts";
 
@@ -39,6 +41,20 @@ export function ReleasesPanel() {
   );
 }
 
+const releases: Resource<ReleaseVersion> = {
+  noun: "files",
+  remove: deleteRelease,
+  useRemoval: ({ version }) => ({
+    title: `Delete the K3s ${version} files?`,
+    fields: (
+      <p>
+        They are deleted from all nodes. Clusters that run this version keep working, but you need the files
+        again to add nodes to them.
+      </p>
+    ),
+  }),
+};
+
 interface Properties {
   readonly list: ReleaseList;
   readonly onChange: () => void;
@@ -47,7 +63,8 @@ interface Properties {
 function Releases({ list, onChange }: Properties) {
   const client = useClient();
   const submission = useSubmission(onChange);
-  const [open, setOpen] = useState<"upload" | ReleaseVersion | null>(null);
+  const [isUploading, setUploading] = useState(false);
+  const controls = useControls(releases, { onChange });
   const may = useMay();
   const mayAdd = may("create", "k3s-releases");
   const versions = versionsOf(list);
@@ -79,9 +96,7 @@ function Releases({ list, onChange }: Properties) {
                 onClick={() => void confirm(release)}
               />
             )}
-            {may("delete", "k3s-releases", release.version) && (
-              <Button text="Delete" of={release.version} onClick={() => setOpen(release)} />
-            )}
+            {controls.of(release)}
           </>
         )}
       />
@@ -96,26 +111,11 @@ function Releases({ list, onChange }: Properties) {
               onClick={() => void download(newest)}
             />
           )}
-          <Button text="Upload a file" onClick={() => setOpen("upload")} />
+          <Button text="Upload a file" onClick={() => setUploading(true)} />
         </div>
       )}
-      {open === "upload" && <UploadReleaseDialog onDone={onChange} onClose={() => setOpen(null)} />}
-      {open !== null && typeof open === "object" && (
-        <FormDialog
-          title={`Delete the K3s ${open.version} files?`}
-          action="Delete files"
-          busyText="Deleting…"
-          danger
-          onSubmit={() => client.call(deleteRelease, { version: open.version })}
-          onDone={onChange}
-          onClose={() => setOpen(null)}
-        >
-          <p>
-            They are deleted from all nodes. Clusters that run this version keep working, but you need the
-            files again to add nodes to them.
-          </p>
-        </FormDialog>
-      )}
+      {isUploading && <UploadReleaseDialog onDone={onChange} onClose={() => setUploading(false)} />}
+      {controls.rest}
     </>
   );
 }

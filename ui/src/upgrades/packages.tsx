@@ -1,14 +1,23 @@
 import { parseInput } from "@pi-controller/schema";
 import { deletePackages, uploadPackage } from "@pi-controller/upgrades/contract";
 import { useState } from "preact/hooks";
-import { Button } from "../components/button.tsx";
 import { ListTable } from "../components/list-table.tsx";
-import { useClient, useMay } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { FieldFrame } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import type { DialogCallbacks } from "../forms/form.tsx";
+import type { Resource } from "../resources/resource.ts";
+import { useControls } from "../resources/use-controls.tsx";
 import type { PackageVersion } from "./package-versions.ts";
+
+const versions: Resource<PackageVersion> = {
+  noun: "packages",
+  remove: deletePackages,
+  useRemoval: ({ version }) => ({
+    title: `Delete the ${version} packages?`,
+    fields: <p>They are deleted from all nodes. Nodes that run this version keep it.</p>,
+  }),
+};
 
 interface Properties {
   readonly packages: readonly PackageVersion[];
@@ -17,9 +26,7 @@ interface Properties {
 
 /** The Pi-Controller packages stored in the mesh, by version. */
 export function PackageTable({ packages, onChange }: Properties) {
-  const client = useClient();
-  const may = useMay();
-  const [deleting, setDeleting] = useState<PackageVersion | null>(null);
+  const controls = useControls(versions, { onChange });
   return (
     <>
       <ListTable
@@ -44,25 +51,9 @@ export function PackageTable({ packages, onChange }: Properties) {
               ),
           },
         ]}
-        actions={(chosen) =>
-          may("delete", "upgrades", chosen.version) && (
-            <Button text="Delete" of={chosen.version} onClick={() => setDeleting(chosen)} />
-          )
-        }
+        actions={controls.of}
       />
-      {deleting !== null && (
-        <FormDialog
-          title={`Delete the ${deleting.version} packages?`}
-          action="Delete packages"
-          busyText="Deleting…"
-          danger
-          onSubmit={() => client.call(deletePackages, { version: deleting.version })}
-          onDone={onChange}
-          onClose={() => setDeleting(null)}
-        >
-          <p>They are deleted from all nodes. Nodes that run this version keep it.</p>
-        </FormDialog>
-      )}
+      {controls.rest}
     </>
   );
 }

@@ -6,6 +6,7 @@ import {
   removeRole,
   removeUser,
 } from "@pi-controller/access/contract";
+import type { RoleView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { LoadedTable } from "../../components/list-table.tsx";
@@ -116,24 +117,31 @@ function ChangeDialog({ member, ...dialog }: DialogProperties) {
     noun: "role",
     get: getRole,
     save: putRole,
-    draftOf(role: FamilyMember["role"] = member.role): MemberRights {
+    draftOf(role: RoleView | undefined): MemberRights {
+      const roles = role === undefined ? [] : [role];
       const [{ access, mayStop, others } = member] = familyMembers(
-        [{ ...member.user, roles: [role.name] }],
-        [role],
+        [{ ...member.user, roles: [member.role.name] }],
+        roles,
       );
       return { access, mayStop, others };
     },
-    useForm({ change, draft, row: { description } = member.role }) {
+    useForm({ change, draft, row }) {
       const rules = memberRules(draft);
       return {
         title: `Change the devices of ${nameOf(member.user)}`,
         disabled: isIncomplete(draft.access),
-        input: { description, rules },
+        input: { description: row?.description, rules },
         fields: <MemberFields value={draft} onChange={change} />,
       };
     },
   });
-  return <EditDialog resource={resource} row={member.role} {...dialog} />;
+  return (
+    <EditDialog
+      resource={resource}
+      row={{ ...member.role, rules: memberRules(member), builtIn: false }}
+      {...dialog}
+    />
+  );
 }
 
 function RemoveDialog({ member: { role, user }, ...dialog }: DialogProperties) {

@@ -8,94 +8,22 @@ import {
   type ClientCertificateView,
   clientCertificateRequestSchema,
   type NewClientCertificate,
-  parseInput,
 } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { CredentialBadge } from "../../components/badges.tsx";
 import { Button } from "../../components/button.tsx";
 import { CopyField } from "../../components/copy-field.tsx";
 import { Dialog } from "../../components/dialog.tsx";
-import { LoadedTable } from "../../components/list-table.tsx";
-import { Section } from "../../components/panel.tsx";
 import { FromNow } from "../../components/time.tsx";
 import { OwnOrAllChoice } from "../../components/toolbar.tsx";
 import { UserName } from "../../components/user-name.tsx";
-import { useClient, useMay, useMayWithAuthority, usePrincipal } from "../../context.ts";
-import { MultilineField, SelectField, useDraft } from "../../forms/fields.tsx";
-import { CONFIRMED, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
+import { useMay, usePrincipal } from "../../context.ts";
+import { MultilineField, SelectField } from "../../forms/fields.tsx";
 import { NameField } from "../../forms/name-field.tsx";
+import { resourceOf } from "../../resources/resource.ts";
+import { ResourceList } from "../../resources/sections.tsx";
 import { ownUrl } from "../../route/location.ts";
 import { useLoaded } from "../../session/session-context.ts";
-import { RemovalDialog } from "../signatures/theft-choice.tsx";
-
-/** The user's client certificates, or those of all users. */
-export function ClientCertificatesSection() {
-  const client = useClient();
-  const mayAll = useMay()("list", "client-certificates");
-  const may = useMayWithAuthority();
-  const [all, setAll] = useState(false);
-  const loaded = useLoaded(
-    async (peer, call) => (await peer.call(listClientCertificates, all ? { all: "true" } : {}, call)).items,
-    [all],
-  );
-  const [issuing, setIssuing] = useState(false);
-  const [revoking, setRevoking] = useState<ClientCertificateView | null>(null);
-  return (
-    <Section
-      title={all ? "Client certificates of all users" : "Your client certificates"}
-      lead="For programs that log in with their own key over TLS, instead of sending a token."
-      actions={
-        may("create", "client-certificates") && (
-          <Button text="New client certificate" icon="plus" look="primary" onClick={() => setIssuing(true)} />
-        )
-      }
-    >
-      {mayAll && <OwnOrAllChoice all={all} onChange={setAll} />}
-      <LoadedTable
-        label="Client certificates"
-        loaded={loaded}
-        keyOf={({ fingerprint }) => fingerprint}
-        empty={<p>No client certificates yet.</p>}
-        columns={[
-          { label: "Name", cell: ({ name }) => <b>{name}</b> },
-          { label: "User", cell: ({ userName }) => <UserName name={userName} /> },
-          { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
-          { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
-          {
-            label: "SHA-256",
-            cell: ({ fingerprint }) => <code title={fingerprint}>{fingerprint.slice(0, 23)}…</code>,
-          },
-        ]}
-        actions={(certificate) =>
-          certificate.state !== "revoked" &&
-          may("revoke", "client-certificates", certificate.fingerprint) && (
-            <Button
-              text="Revoke"
-              of={certificate.name}
-              look="danger"
-              onClick={() => setRevoking(certificate)}
-            />
-          )
-        }
-      />
-      {issuing && <IssueClientCertificateDialog onDone={loaded.reload} onClose={() => setIssuing(false)} />}
-      {revoking !== null && (
-        <RemovalDialog
-          title={`Revoke client certificate ${revoking.name}?`}
-          action="Revoke certificate"
-          busyText="Revoking…"
-          onClose={() => setRevoking(null)}
-          onSubmit={(request) =>
-            client.call(revokeClientCertificate, { ...request, fingerprint: revoking.fingerprint }, CONFIRMED)
-          }
-          onDone={loaded.reload}
-        >
-          <p>Programs that log in with it lose access.</p>
-        </RemovalDialog>
-      )}
-    </Section>
-  );
-}
 
 const lifetimes = [
   ["30", "30 days"],
@@ -107,53 +35,86 @@ const lifetimes = [
 const COMMAND =
   "openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout client.key -subj /CN=client -out client.csr";
 
-/** Signs a program's certificate request. The private key never leaves the program's machine. */
-function IssueClientCertificateDialog({ onDone, onClose }: DialogCallbacks) {
-  const client = useClient();
-  const principal = usePrincipal();
-  const users = useUserChoices();
-  const [draft, field] = useDraft({ name: "", userId: principal.userId ?? "", request: "", days: "365" });
-  const [issued, setIssued] = useState<NewClientCertificate | null>(null);
-  const issue = async (password: string) => {
-    const body = {
-      userId: draft.userId,
+const certificates = resourceOf({
+  noun: "certificate",
+  list: listClientCertificates,
+  create: issueClientCertificate,
+  remove: revokeClientCertificate,
+  words: { add: "New client certificate", remove: "Revoke" },
+  draftOf: (_certificate?: ClientCertificateView) => ({ name: "", userId: "", request: "", days: "365" }),
+  titleOf: ({ name }) => name,
+  mayRemove: ({ state }) => state !== "revoked",
+  useRemoval: () => ({ fields: <p>Programs that log in with it lose access.</p> }),
+  columns: [
+    { label: "Name", cell: ({ name }) => <b>{name}</b> },
+    { label: "User", cell: ({ userName }) => <UserName name={userName} /> },
+    { label: "State", cell: ({ state }) => <CredentialBadge state={state} /> },
+    { label: "Expires", cell: ({ expiresAt }) => <FromNow timestamp={expiresAt} /> },
+    {
+      label: "SHA-256",
+      cell: ({ fingerprint }) => <code title={fingerprint}>{fingerprint.slice(0, 23)}…</code>,
+    },
+  ],
+  // It signs a program's request, so the private key never leaves the program's machine.
+  useForm({ draft, field }) {
+    const users = useUserChoices();
+    const userId = draft.userId || (users[0]?.[0] ?? "");
+    const [issued, setIssued] = useState<NewClientCertificate | null>(null);
+    const request = {
+      userId,
       name: draft.name.trim(),
       request: draft.request.trim(),
       expiresInDays: Number(draft.days),
-      password,
     };
-    const request = parseInput(clientCertificateRequestSchema, body, "request");
-    setIssued(await client.call(issueClientCertificate, request, CONFIRMED));
-    onDone();
-  };
-  if (issued !== null) return <IssuedDialog certificate={issued} onClose={onClose} />;
+    return {
+      action: "Create certificate",
+      busyText: "Creating…",
+      async submit(send) {
+        setIssued(await send(issueClientCertificate, request));
+        return false;
+      },
+      outcome: issued !== null && ((onClose) => <IssuedDialog certificate={issued} onClose={onClose} />),
+      fields: (
+        <>
+          <p>
+            On the machine that runs the program, create a key and a certificate request. Then paste the
+            request below: <code class="block">{COMMAND}</code>
+          </p>
+          <NameField
+            label="Name"
+            schema={clientCertificateRequestSchema.shape.name}
+            {...field("name")}
+            autoFocus
+            placeholder="backup machine"
+          />
+          <SelectField label="User" {...field("userId")} value={userId} choices={users} />
+          <MultilineField
+            label="Certificate request (client.csr)"
+            {...field("request")}
+            placeholder="-----BEGIN CERTIFICATE REQUEST-----"
+          />
+          <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
+        </>
+      ),
+    };
+  },
+});
+
+/** The user's client certificates, or those of all users. */
+export function ClientCertificatesSection() {
+  const mayAll = useMay()("list", "client-certificates");
+  const [all, setAll] = useState(false);
   return (
-    <PasswordDialog
-      title="New client certificate"
-      action="Create certificate"
-      busyText="Creating…"
-      onSubmit={issue}
-      onClose={onClose}
+    <ResourceList
+      resource={certificates}
+      scope={all ? { all: "true" } : {}}
+      label="Client certificates"
+      empty="No client certificates yet."
+      title={all ? "Client certificates of all users" : "Your client certificates"}
+      lead="For programs that log in with their own key over TLS, instead of sending a token."
     >
-      <p>
-        On the machine that runs the program, create a key and a certificate request. Then paste the request
-        below: <code class="block">{COMMAND}</code>
-      </p>
-      <NameField
-        label="Name"
-        schema={clientCertificateRequestSchema.shape.name}
-        {...field("name")}
-        autoFocus
-        placeholder="backup machine"
-      />
-      <SelectField label="User" {...field("userId")} choices={users} />
-      <MultilineField
-        label="Certificate request (client.csr)"
-        {...field("request")}
-        placeholder="-----BEGIN CERTIFICATE REQUEST-----"
-      />
-      <SelectField label="Valid for" {...field("days", "expiresInDays")} choices={lifetimes} />
-    </PasswordDialog>
+      {mayAll && <OwnOrAllChoice all={all} onChange={setAll} />}
+    </ResourceList>
   );
 }
 

@@ -4,14 +4,10 @@ import {
   resetSecondFactor,
 } from "@pi-controller/access/contract";
 import type { SecondFactorRequirement, UserView } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
-import { Button } from "../../components/button.tsx";
-import { Problem } from "../../components/loaded-content.tsx";
-import { Section } from "../../components/panel.tsx";
-import { useClient, useMayWithAuthority } from "../../context.ts";
-import { SelectField } from "../../forms/fields.tsx";
-import { CONFIRMED, ConfirmDialog, type DialogCallbacks, PasswordDialog } from "../../forms/form.tsx";
-import { useLoaded } from "../../session/session-context.ts";
+import { useClient } from "../../context.ts";
+import { CONFIRMED, ConfirmDialog, type DialogCallbacks } from "../../forms/form.tsx";
+import type { Resource } from "../../resources/resource.ts";
+import { SettingSection } from "../../resources/sections.tsx";
 
 const texts: Readonly<Record<SecondFactorRequirement, string>> = {
   nobody: "A second factor is optional.",
@@ -19,62 +15,30 @@ const texts: Readonly<Record<SecondFactorRequirement, string>> = {
   everybody: "Everybody must have a second factor.",
 };
 
+const requirement: Resource<{ readonly requiredOf: SecondFactorRequirement }> = {
+  noun: "requirement",
+  get: getSecondFactorPolicy,
+  save: requireSecondFactor,
+  words: { edit: "Set requirement" },
+  fields: {
+    requiredOf: {
+      choices: { nobody: "Nobody", admins: "Admins", everybody: "Everybody" },
+      hint: "Users who lack one can then only set one up, or stop outputs. That includes open pages, such as wall displays.",
+    },
+  },
+};
+
 /** Who must have a second factor. */
 export function RequirementSection() {
-  const loaded = useLoaded((peer, call) => peer.call(getSecondFactorPolicy, {}, call));
-  const mayChange = useMayWithAuthority()("update", "users");
-  const [changing, setChanging] = useState(false);
-  const policy = loaded.value;
   return (
-    <Section
+    <SettingSection
+      resource={requirement}
       title="Second factor"
       manual="guides/users#require-a-second-factor"
       lead="Applies to logins with a password. API tokens, client certificates and OpenID logins need no code."
-      actions={
-        mayChange && policy !== null && <Button text="Set requirement" onClick={() => setChanging(true)} />
-      }
     >
-      <Problem text={loaded.error?.message} />
-      {policy !== null && <p>{texts[policy.requiredOf]}</p>}
-      {changing && policy !== null && (
-        <RequirementDialog
-          current={policy.requiredOf}
-          onDone={loaded.reload}
-          onClose={() => setChanging(false)}
-        />
-      )}
-    </Section>
-  );
-}
-
-function RequirementDialog({
-  current,
-  ...dialog
-}: DialogCallbacks & { readonly current: SecondFactorRequirement }) {
-  const client = useClient();
-  const [requiredOf, setRequiredOf] = useState(current);
-  return (
-    <PasswordDialog
-      title="Require a second factor"
-      action="Save"
-      busyText="Saving…"
-      disabled={requiredOf === current}
-      onSubmit={(password) => client.call(requireSecondFactor, { requiredOf, password }, CONFIRMED)}
-      {...dialog}
-    >
-      <SelectField
-        label="Required of"
-        name="requiredOf"
-        value={requiredOf}
-        onChange={setRequiredOf}
-        choices={[
-          ["nobody", "Nobody"],
-          ["admins", "Admins"],
-          ["everybody", "Everybody"],
-        ]}
-        hint="Users who lack one can then only set one up, or stop outputs. That includes open pages, such as wall displays."
-      />
-    </PasswordDialog>
+      {({ requiredOf }) => <p>{texts[requiredOf]}</p>}
+    </SettingSection>
   );
 }
 

@@ -36,7 +36,8 @@ export const viewResource: Resource<contract.View> = {
 export function tabletResource(views: readonly contract.View[]) {
   return resourceOf({
     noun: "tablet",
-    contract,
+    // Without `undo`, since only its code pairs a tablet again.
+    contract: { history: contract.getTabletHistory },
     list: contract.listTablets,
     ...(views.length > 0 && { create: contract.pairTablet }),
     remove: contract.deleteTablet,

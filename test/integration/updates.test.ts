@@ -13,7 +13,6 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { saveBackupPart } from "../../packages/features/upgrades/src/testing/backup-part.ts";
 import { releasesCollection } from "../../packages/features/upgrades/src/updates/check-records.ts";
-import { settingCollection } from "../../packages/features/upgrades/src/updates/setting.ts";
 import { NIST_KEY } from "../../packages/features/upgrades/src/updates/testing/samples.ts";
 import { keptKey, type SigningKey } from "../../scripts/package/signing-key.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -106,19 +105,8 @@ describe.skipIf(skipWithout(capabilities.repositories))("updates", () => {
       await enable({ releaseKey: otherKey.publicKey });
       const restore = await saveBackupPart(mesh);
       await mesh.call(disableUpdates, {});
-      expect(await restore(password)).toEqual(["checks"]);
+      expect(await restore(password)).toEqual(["updates"]);
       expect(await status()).toMatchObject({ enabled: true, keyFingerprint: otherKey.fingerprint });
-    });
-
-    it("keeps a new key when a member puts the earlier setting back", async () => {
-      const { enable, mesh, status } = await startEnabled();
-      const records = mesh.node("c").documents.mesh.collection(settingCollection);
-      const earlier = records.all();
-      await enable({ releaseKey: otherKey.publicKey });
-      await mesh.clock.advance(1_000);
-      for (const record of earlier) await records.put("mesh", record);
-      await mesh.restart("b");
-      expect((await status("b")).keyFingerprint).toBe(otherKey.fingerprint);
     });
   });
 

@@ -59,7 +59,6 @@ const RELEASED = [
   "tls-leaf.pem",
   "tpm-key.json",
   "trust.db",
-  "update-setting",
 ];
 
 let directory: string;

@@ -12,13 +12,12 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["job", "a schedule", "jobs/src/conflicts.test.ts"],
   ["node-template", "a node template", "templates/src/templates.test.ts"],
   ["rule-change", "a rule", "rules/src/changes/splits.test.ts"],
-  ["tablet", "a tablet", "views/src/conflicts.test.ts"],
-  ["view", "a view", "views/src/conflicts.test.ts"],
 ];
 
 /** The kinds by their reason. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It is in the resource store, and runs describeKind": [
+    "view",
     "backup-schedule",
     "clock-policy",
     "debian-update-window",
@@ -41,6 +40,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "mesh-version",
     "upgrade-package",
   ],
+  "It is in the resource store, and only a pairing makes one": ["tablet"],
   "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
   "It is only read from old data": ["device-deletion", "rule-withdrawal"],

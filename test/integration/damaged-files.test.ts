@@ -131,7 +131,7 @@ describe("a peer whose files are damaged", () => {
     await victim.peer.stop();
     expect(filesOf(sound)).toContainEqual(expect.stringMatching(/\.ldb$/));
     // Files that only some nodes have. A damaged one has no content that matters.
-    for (const name of ["restored.json", "backup-targets", "cluster-keys", "accepted-signatures"])
+    for (const name of ["restored.json", "shared-backup-targets", "cluster-keys", "accepted-signatures"])
       writeFileSync(join(sound, name), "{ ... }");
   });
 

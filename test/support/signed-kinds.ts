@@ -335,8 +335,8 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     whenLapsed: "history",
     backup: { omitted: "log" },
   },
-  "backup-target-removal": { make: removeAndKeepTarget, whenLapsed: "history", backup: { omitted: "log" } },
   "backup-target": {
+    make: removeAndKeepTarget,
     whenLapsed: persists,
     backup: { part: "backup-targets" },
     unsignedAfterRestore: "No machine replaces its node",

@@ -35,7 +35,7 @@ export interface BackupStorage {
 }
 
 export function backupStorage(
-  components: Pick<BackupModules, "approvals" | "kit" | "targets"> & TypedKeyComponents,
+  components: Pick<BackupModules, "approvals" | "kit" | "targets" | "targetStore"> & TypedKeyComponents,
 ): BackupStorage {
   const { approvals, kit, targets } = components;
   const kitRecipient = (): string => {
@@ -56,7 +56,7 @@ export function backupStorage(
     targets: () => approvals.listings(),
     nodeOfTarget: (target) => targets.nodeOf(target, approvals.nodesOf(target)),
     standbyFor: (target, keeper) => targets.standbyFor(target, keeper, approvals.nodesOf(target)),
-    substitutes: () => approvals.substitutes(),
+    substitutes: () => components.targetStore.substitutes(),
     openTarget: (target) => targets.open(target),
     openFolder: (place) => openTarget({ kind: "folder", place }),
   };

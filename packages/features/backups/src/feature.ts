@@ -35,13 +35,13 @@ export function backupsFeature(
   options: BackupsOptions,
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
-  const { clusters, deleted, directory, finisher, maker, removals, schedule, targets, maintenance } = modules;
-  const { approvals } = modules;
+  const { clusters, deleted, directory, finisher, maker, schedule, targets, maintenance } = modules;
+  const { approvals, targetStore } = modules;
   const onChange = (): void => {
     maintenance.checkSoon();
     clusters.checkSoon();
   };
-  return withResources([schedule.store], {
+  return withResources([schedule.store, targetStore.resources], {
     procedures: [
       ...backupProcedures({ ...context, ...ports, ...modules }),
       ...rekeyingProcedures({ ...context, ...ports, ...modules }, options),
@@ -55,25 +55,18 @@ export function backupsFeature(
         ...context,
         approvals,
         targets,
-        isRemoved: (id) => removals.loaded?.has(id) ?? false,
+        store: targetStore,
       }),
     ],
     downloads: clusters.downloads,
     uploads: clusters.uploads,
-    signedRecords: [
-      deleted.deletions,
-      approvals.records,
-      { kind: "backup-target-removal", list: async () => (await removals.ifUsed())?.records.list() ?? [] },
-    ],
-    conflicts: async () => (await removals.loaded?.records.conflicts()) ?? [],
+    signedRecords: [deleted.deletions],
     services: [
       deleted.deletions,
       afterLoading([schedule.file], schedule),
       modules.restore,
       afterLoading(finisher.files, finisher),
       targets,
-      approvals,
-      removals,
       modules.escrow,
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       maintenance,

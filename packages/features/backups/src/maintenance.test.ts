@@ -3,7 +3,8 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { canonicalJson, Documents, levelStore } from "@pi-controller/document";
-import { memoryState, TestSignatures } from "@pi-controller/feature/testing";
+import type { FeatureContext } from "@pi-controller/feature";
+import { MemoryEdits, memoryState, TestSignatures } from "@pi-controller/feature/testing";
 import {
   anySize,
   chunksOf,
@@ -19,8 +20,10 @@ import { Directory } from "./directory.ts";
 import { BackupMaintenance } from "./maintenance.ts";
 import { manifest } from "./manifest.ts";
 import { type BackupRecord, backupsCollection, targetsCollection } from "./records.ts";
+import type { TargetSettings } from "./targets/copy-target.ts";
 import { openTarget } from "./targets/open-target.ts";
-import { Targets, targetsFormat } from "./targets/targets.ts";
+import { TargetStore } from "./targets/target-store.ts";
+import { Targets, type TestedTarget } from "./targets/targets.ts";
 // Preloaded: a lazy import takes real time, during which the virtual clock would run ahead.
 import "./targets/ssh-target.ts";
 import "./targets/target-identity.ts";
@@ -80,16 +83,22 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
     nodeClock: { isKnown: () => isTimeKnown, isSteady: () => isTimeKnown, retentionNow: now },
     now,
   };
-  const state = memoryState(manifest);
-  let nextId = 900;
-  const targets = new Targets({
-    openTarget,
+  const store = new TargetStore({
     ...parts,
     documents,
-    state,
-    sign: (bytes) => bytes,
-    newId: () => idOf(nextId++),
-  });
+    ownEdits: new MemoryEdits(),
+    signatures: users.forNode(),
+    state: memoryState(manifest),
+    trust: { view: { members: new Map(), revocations: new Map() } },
+  } as unknown as FeatureContext<typeof manifest>);
+  let nextId = 900;
+  const targets = new Targets({ openTarget, ...parts, documents, store, newId: () => idOf(nextId++) });
+  /** The steps of `addBackupTarget`, for a folder on this node. */
+  async function addTarget(settings: TargetSettings): Promise<void> {
+    const tested = (await targets.test(settings)) as TestedTarget;
+    await store.save({ ...tested, node: self, isApproved: true }, users.signer("ada", { node: self, now }));
+    await targets.adopt(tested.id, { isRestored: false, version: 1 });
+  }
   const deleted = new DeletedBackups({
     ...parts,
     documents,
@@ -116,7 +125,7 @@ async function startNode({ gossip, id: self, network, store: files }: FilesNode)
     directory,
     documents,
     files,
-    state,
+    addTarget,
     targets,
     startMaintenance,
     maintenance: startMaintenance(),
@@ -149,7 +158,7 @@ async function make(index: number, number: number, given: Partial<BackupRecord> 
 it("keeps backups and their copies when the node that made them is revoked", async () => {
   const [maker, other, last] = nodes;
   const usb = join(folder, "usb");
-  await last?.targets.add({ kind: "folder", place: usb });
+  await last?.addTarget({ kind: "folder", place: usb });
   const made = [await make(0, 1), await make(0, 2)];
   const rest = [other, last];
   const lookAfter = async () => {
@@ -174,7 +183,7 @@ it("keeps backups and their copies when the node that made them is revoked", asy
 it("copies backups that fail their trials to a target, which keeps the last good one too", async () => {
   const [node] = nodes;
   const usb = join(folder, "usb");
-  await node?.targets.add({ kind: "folder", place: usb });
+  await node?.addTarget({ kind: "folder", place: usb });
   const { trial } = await make(0, 1);
   for (const number of [2, 3, 4, 5]) {
     await node?.maintenance.check();
@@ -220,7 +229,7 @@ it("makes no scheduled backup while the time is unknown", async () => {
 it("recreates a lost copy without waiting for the next backup", async () => {
   const [node] = nodes;
   const usb = join(folder, "usb");
-  await node?.targets.add({ kind: "folder", place: usb });
+  await node?.addTarget({ kind: "folder", place: usb });
   await make(0, 1);
   await make(0, 2);
   await node?.maintenance.check();
@@ -237,7 +246,7 @@ it("copies the existing backups although the scheduled one cannot be made", asyn
   const [node] = nodes;
   const usb = join(folder, "usb");
   offline = members.slice(1);
-  await node?.targets.add({ kind: "folder", place: usb });
+  await node?.addTarget({ kind: "folder", place: usb });
   await make(0, 1, { madeAt: new Date(Date.now() - 48 * 3_600_000).toISOString() });
   await expect(node?.startMaintenance(1).check()).rejects.toThrow("The disk is full");
   expect(readdirSync(usb)).toHaveLength(1);
@@ -264,7 +273,7 @@ it("reports a target whose credentials are lost", async () => {
 it("deletes a backup everywhere only if a user signed the deletion", async () => {
   const [maker, other, last] = nodes;
   const usb = join(folder, "usb");
-  await last?.targets.add({ kind: "folder", place: usb });
+  await last?.addTarget({ kind: "folder", place: usb });
   const made = [await make(0, 1), await make(0, 2)];
   const left = async () => {
     for (const node of nodes) await node.maintenance.check();
@@ -331,19 +340,17 @@ it("does not let a hostile member's records prune the last good backup or other 
 
 it("refuses to remove another node's target, and names that node", async () => {
   const [owner, other] = nodes as [Started, Started];
-  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await owner.addTarget({ kind: "folder", place: join(folder, "usb") });
   await expect.poll(() => other.targets.all(), SOON).toHaveLength(1);
-  await expect(other.targets.remove(idOf(900))).rejects.toMatchObject({
+  await expect(other.targets.requireOwn(idOf(900))).rejects.toMatchObject({
     code: "NOT_FOUND",
     message: expect.stringContaining(`belongs to ${owner.self}`),
   });
-  await owner.targets.remove(idOf(900));
-  await expect(owner.targets.remove(idOf(900))).rejects.toMatchObject({ code: "NOT_FOUND" });
 });
 
 it("reports a problem for the targets of a node that is down", async () => {
   const [owner, other] = nodes as [Started, Started];
-  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await owner.addTarget({ kind: "folder", place: join(folder, "usb") });
   await expect.poll(() => other.targets.all(), SOON).toMatchObject([{ problem: null }]);
   offline = [owner.self];
   expect(other.targets.all()).toMatchObject([{ problem: expect.stringContaining("is down") }]);
@@ -351,7 +358,7 @@ it("reports a problem for the targets of a node that is down", async () => {
 
 it("reports a target that was lost with its revoked node", async () => {
   const [owner, other] = nodes as [Started, Started];
-  await owner.targets.add({ kind: "folder", place: join(folder, "usb") });
+  await owner.addTarget({ kind: "folder", place: join(folder, "usb") });
   await expect.poll(() => other.targets.all(), SOON).toHaveLength(1);
   await other.maintenance.check();
   members.splice(members.indexOf(owner.self), 1);
@@ -360,10 +367,10 @@ it("reports a target that was lost with its revoked node", async () => {
 });
 
 it("rejects a duplicate folder target, however its path is written", async () => {
-  const [{ targets }] = nodes as [Started];
+  const [{ addTarget, targets }] = nodes as [Started];
   const usb = join(folder, "usb");
-  const add = (place: string) => targets.add({ kind: "folder", place });
-  await Promise.allSettled([add(usb), add(usb)]);
+  const add = (place: string) => addTarget({ kind: "folder", place });
+  await add(usb);
   symlinkSync(usb, join(folder, "link"));
   for (const place of [`${usb}/`, join(folder, "link")]) {
     await expect(add(place)).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
@@ -371,22 +378,10 @@ it("rejects a duplicate folder target, however its path is written", async () =>
   expect(targets.all()).toHaveLength(1);
 });
 
-it("keeps a target and its copies when it is added again after its settings were lost", async () => {
-  const [{ state, targets, maintenance }] = nodes as [Started];
-  const settings = { kind: "folder", place: join(folder, "usb") } as const;
-  const added = await targets.add(settings);
-  await make(0, 1);
-  await maintenance.check();
-  await state.open("targets", targetsFormat).replace([]);
-  await maintenance.check();
-  expect(await targets.add(settings)).toEqual(added);
-  expect(targets.all()).toMatchObject([{ copies: 1, problem: null }]);
-});
-
 it("requires a target's drive to be mounted for every folder under its mount point", async () => {
-  const [{ documents, targets, maintenance }] = nodes as [Started];
+  const [{ addTarget, documents, targets, maintenance }] = nodes as [Started];
   const drive = join(folder, "drive");
-  await targets.add({ kind: "folder", place: drive });
+  await addTarget({ kind: "folder", place: drive });
   const record = {
     id: idOf(1),
     kind: "folder",
@@ -399,13 +394,13 @@ it("requires a target's drive to be mounted for every folder under its mount poi
     .put(record.id, { ...record, clusterCopies: [], copies: [], mountPoint: drive });
   const notMounted = `nothing is mounted at ${drive}`;
   for (const name of ["one", "two"]) {
-    await expect(targets.add({ kind: "folder", place: join(drive, name) })).rejects.toThrow(notMounted);
+    await expect(addTarget({ kind: "folder", place: join(drive, name) })).rejects.toThrow(notMounted);
   }
   await make(0, 1);
   await maintenance.check();
   expect(targets.all().find(({ place }) => place === drive)?.problem).toContain(notMounted);
   expect(readdirSync(drive)).toEqual([]);
-  await targets.add({ kind: "folder", place: `${drive}-2` });
+  await addTarget({ kind: "folder", place: `${drive}-2` });
 });
 
 it("remembers why a scheduled backup failed, until another node has made one", async () => {

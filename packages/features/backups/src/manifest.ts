@@ -25,10 +25,6 @@ export const manifest = defineManifest({
     "backup.copy.failed": meshEvent({ target: z.string(), problem: z.string() }, ({ problem }) =>
       bad(`could not copy backups to a target: ${problem}`),
     ),
-    /** A target outlives a node that it came from. Each of its holders emits the same message. */
-    "backup.target.inherited": meshEvent({ message: z.string() }, ({ message }) =>
-      info(`reports: ${message}`),
-    ),
     "backup.kit.confirmed": meshEvent({ message: z.string() }, ({ message }) => info(`reports: ${message}`)),
     "backup.kit.reminder": meshEvent({ message: z.string() }, ({ message }) =>
       info(`reminds you: ${message}`),
@@ -69,26 +65,12 @@ export const manifest = defineManifest({
       backup: { omitted: "transient" },
       ifLost: "rules, jobs and settings have to be restored from the backup",
     },
-    /** The settings of this node's backup targets that are folders. */
+    /** The logins of the SSH and S3 targets that this node copies to or stands by for. */
     targets: {
-      ...sealed,
-      name: "backup-targets",
-      backup: { part: "backup-targets" },
-      ifLost: "this node's backup targets have to be added again",
-    },
-    /** The credentials of the SSH and S3 targets for which this node is one of the holders. */
-    sharedTargets: {
       ...sealed,
       name: "shared-backup-targets",
       backup: { part: "backup-targets" },
       ifLost: "other nodes hand over the credentials of backup targets again",
-    },
-    /** The removals of targets that were signed while their node was down. */
-    removals: {
-      name: "backup-target-removals.json",
-      backup: { part: "backup-targets" },
-      whenFull: "spill",
-      ifLost: "pending removals of backup targets are fetched from the mesh again",
     },
     /** The unsigned schedule that this node found at its first start. */
     schedule: {

@@ -1,6 +1,6 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest, SavedNode } from "@pi-controller/feature/backup";
-import { LazyService, RecordLoader } from "@pi-controller/feature/lazy-service";
+import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { KeptCopy } from "@pi-controller/feature/old-card";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
@@ -27,7 +27,6 @@ import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial, Unattended
 import {
   MESH,
   type RestoreProgress,
-  removalsCollection,
   restorationCollection,
   restoreProgressCollection,
   unfinishedRestore,
@@ -39,7 +38,7 @@ import { unrestoredPart, withLostNodes } from "./restoring/unrestored.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { Approvals } from "./targets/approvals.ts";
 import { openTarget } from "./targets/open-target.ts";
-import type { Removals, RemovalsComponents } from "./targets/removals.ts";
+import { TargetStore } from "./targets/target-store.ts";
 import { Targets } from "./targets/targets.ts";
 
 /** The dependencies of backups, beyond the context of every feature. */
@@ -88,7 +87,7 @@ export interface BackupModules {
   readonly maker: BackupMaker;
   readonly schedule: Schedule;
   readonly targets: Targets;
-  readonly removals: RecordLoader<Removals>;
+  readonly targetStore: TargetStore;
   readonly maintenance: BackupMaintenance;
 }
 
@@ -143,11 +142,11 @@ export function createModules(
     { ...shared, kit, schedule, onTrialEnded: () => maintenance.checkSoon() },
     options,
   );
+  const targetStore = new TargetStore(context);
   const targets = new Targets({
     ...shared,
     openTarget,
-    onInherited: (message) =>
-      context.events.emit("backup.target.inherited", { node: nodes.self, data: { message } }),
+    store: targetStore,
     onCopyFailed: (target, problem, node) =>
       context.events.emit("backup.copy.failed", { node, data: { target, problem } }),
   });
@@ -179,12 +178,11 @@ export function createModules(
     onBackupFailed: (problem) =>
       context.events.emit("backup.creation.failed", { node: nodes.self, data: { problem } }),
   });
-  const removals = removalsLoader({ ...context, targets });
   return {
     ...modules,
     ...restoring,
-    approvals: new Approvals(context),
-    removals,
+    approvals: new Approvals({ ...context, store: targetStore }),
+    targetStore,
     source: shared.source,
     clusters,
     finisher,
@@ -226,17 +224,4 @@ function restoreModules(
       return trialRestore({ ...ports, ...context }, report);
     },
   };
-}
-
-export function removalsLoader(components: RemovalsComponents): RecordLoader<Removals> {
-  const { documents, logger, state } = components;
-  return new RecordLoader(
-    "removals of backup targets",
-    {
-      logger,
-      published: () => documents.mesh.collection(removalsCollection),
-      isStored: () => state.exists("removals"),
-    },
-    async () => new (await import("./targets/removals.ts")).Removals(components),
-  );
 }

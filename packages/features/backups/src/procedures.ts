@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
 import { restorableParts } from "@pi-controller/feature/backup";
-import { type CallContext, type Implementation, implement, isAway } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
 import { takeOverLostNode } from "./lost-nodes.ts";
@@ -13,13 +13,11 @@ import {
   MESH,
   restorationCollection,
   restoreProgressCollection,
-  restoreTarget,
-  storeTarget,
   successorsCollection,
   unfinishedRestore,
 } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
-import { kitRequired } from "./targets/copy-target.ts";
+import { targetProcedures } from "./targets/procedures.ts";
 import { waitForRecord } from "./wait-for-record.ts";
 
 const FETCH_TIMEOUT_MS = 30_000;
@@ -33,7 +31,7 @@ export interface BackupProceduresComponents
     > {}
 
 export function backupProcedures(components: BackupProceduresComponents): readonly Implementation[] {
-  const { clock, directory, kit, maker, schedule, targets, maintenance } = components;
+  const { clock, directory, kit, maker, schedule } = components;
   return [
     implement(contract.listBackups, (_, { tell }) => {
       tell?.({ revision: schedule.store.revisionOf() });
@@ -55,13 +53,7 @@ export function backupProcedures(components: BackupProceduresComponents): readon
     ),
     ...kitProcedures(components),
     ...restoreProcedures(components),
-    ...additionProcedures(components),
-    implement(restoreTarget, async (saved) => {
-      await targets.restore(saved);
-      maintenance.checkSoon();
-      return { standbys: targets.standbysOf(saved.id) };
-    }),
-    ...removalProcedures(components),
+    ...targetProcedures(components),
   ];
 }
 
@@ -102,56 +94,6 @@ function restoreProcedures({
       await lostNodes.forget(lostNode);
       await continueRestore(call);
     }),
-  ];
-}
-
-export function additionProcedures(
-  components: Pick<BackupProceduresComponents, "approvals" | "calls" | "targets"> & {
-    readonly kit: Pick<BackupModules["kit"], "recipients">;
-    readonly maintenance: Pick<BackupModules["maintenance"], "checkSoon">;
-  },
-): readonly Implementation[] {
-  const { approvals, calls, kit, maintenance, targets } = components;
-  return [
-    implement(contract.addBackupTarget, async (addition, call) => {
-      const { kind, node, place } = addition;
-      const isNewServer = kind !== "folder" && targets.all().every((each) => each.place !== place);
-      if (isNewServer && kit.recipients().length === 0) throw kitRequired();
-      const unapproved = approvals.unsignedOn(node);
-      const { standbys, ...result } = await calls.call(storeTarget, { ...addition, unapproved }, call);
-      if (result.target !== null)
-        await approvals.add({ id: result.target.id, node, place, ...(standbys && { standbys }) }, call);
-      return result;
-    }),
-    implement(storeTarget, async ({ node: _node, unapproved, ...settings }, { beginChange }) => {
-      const lacksKit = kit.recipients().length === 0;
-      const added = await targets.add(settings, { beginChange, lacksKit, unapproved });
-      if ("hostKey" in added) return { hostKey: added.hostKey, target: null };
-      maintenance.checkSoon();
-      const target = targets.all().find(({ id }) => id === added.id) ?? null;
-      return { hostKey: null, target, standbys: targets.standbysOf(added.id) };
-    }),
-  ];
-}
-
-export function removalProcedures(
-  components: Pick<BackupProceduresComponents, "calls" | "membership" | "removals" | "targets">,
-): readonly Implementation[] {
-  const { calls, membership, removals, targets } = components;
-  return [
-    implement(contract.removeBackupTarget, async ({ allowPending, ...target }, call) => {
-      if (allowPending === undefined) return targets.remove(target.id, call.beginChange);
-      try {
-        await calls.call(contract.removeBackupTarget, target, call);
-      } catch (error) {
-        if (!allowPending || !isAway(error, membership.stateOf(target.node))) throw error;
-        await (await removals.load()).request(target, call);
-        call.tell?.({ isPending: true });
-      }
-    }),
-    implement(contract.keepBackupTarget, async (target, call) =>
-      (await removals.load()).cancel(target, call),
-    ),
   ];
 }
 
@@ -200,9 +142,7 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
   const backups = directory.all();
   const clusters = clusterDirectory.all();
   components.targets.noteViewer();
-  const targets = components.targets
-    .all()
-    .map((each) => components.removals.loaded?.withPending(each) ?? each);
+  const targets = [...components.targets.all()];
   return {
     items: backups.map((record) => directory.viewOf(record, kit)),
     clusters: clusters.map((record) => clusterDirectory.viewOf(record, kit)),

@@ -1,8 +1,5 @@
-import { hash } from "node:crypto";
 import { defineCollection, type ReadonlyDocument } from "@pi-controller/document";
 import { savedNodeSchema } from "@pi-controller/feature/backup";
-import { lineageField } from "@pi-controller/feature/lineage";
-import { procedure } from "@pi-controller/procedures/contract";
 import {
   type NodeId,
   nodeIdSchema,
@@ -14,12 +11,10 @@ import {
 import * as z from "zod";
 import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
 import {
-  addBackupTarget,
   backupScheduleSchema,
   backupSummarySchema,
   type RestoreStatus,
   restoreStatusSchema,
-  targetAdditionSchema,
   targetViewSchema,
   trialSchema,
 } from "./contract/index.ts";
@@ -193,7 +188,7 @@ export const targetRecordSchema = z.object({
   ...targetViewSchema.omit({ node: true, nodeName: true, standbyNames: true, pending: true, copies: true })
     .shape,
   ...copiesSchema.shape,
-  /** Identifies a server's credentials; see `retirementsCollection`. */
+  /** Identifies a server's credentials. */
   secretDigest: sha256Schema.exactOptional(),
   /** The other nodes that have a server's credentials. */
   standbys: z.array(nodeIdSchema).max(1_024).exactOptional(),
@@ -213,90 +208,8 @@ export const targetsCollection = defineCollection({
   schema: targetRecordSchema,
 });
 
-/** Removed and replaced credentials, by digest, in the mesh document. Only a holder knows the token, whose hash is the digest. */
-export const retirementsCollection = defineCollection({
-  name: "retired-backup-targets",
-  backup: { part: "backup-targets" },
-  schema: z.object({ token: sha256Schema }),
-});
-
-export function isRetired(
-  mesh: ReadonlyDocument,
-  { secretDigest = "" }: Pick<TargetRecord, "secretDigest">,
-): boolean {
-  const token = mesh.collection(retirementsCollection).get(secretDigest)?.token;
-  return token !== undefined && hash("sha256", token) === secretDigest;
-}
-
-/** A user's removal of a target whose node was down, by the target's id, in the mesh document. */
-export const removalSchema = z.object({
-  id: ulidSchema,
-  isCancelled: z.boolean(),
-  savedAt: timestampSchema,
-  version: z.int().positive(),
-  ...lineageField,
-  signature: z.string().max(8_192),
-});
-export type Removal = z.infer<typeof removalSchema>;
-export const removalsCollection = defineCollection({
-  name: "backup-target-removals",
-  backup: { part: "backup-targets" },
-  schema: removalSchema,
-});
-
-export const MAX_STANDBYS = 2;
-
-/** A user's word that they have added a target on a node, by the target's id, in the mesh document. */
-const approvalSchema = z.object({
-  ...targetViewSchema.pick({ id: true, node: true, place: true }).shape,
-  /** The other nodes that got its credentials when it was added. */
-  standbys: z.array(nodeIdSchema).max(MAX_STANDBYS).optional(),
-  signature: z.string().max(8_192),
-});
-export type Approval = z.infer<typeof approvalSchema>;
-export const approvalsCollection = defineCollection({
-  name: "backup-target-approvals",
-  backup: { part: "backup-targets" },
-  schema: approvalSchema,
-});
-
-/** The request by which a holder gives a target's credentials to another node. */
-export const HAND_OVER_TARGET = "backups.hand-over-target";
-
 /** A target in a backup. */
 export const savedTargetSchema = targetRecordSchema
   .pick({ id: true, kind: true, place: true, mountPoint: true, secretDigest: true })
   .extend({ node: nodeIdSchema, nodeName: z.string(), isApproved: z.literal(true).exactOptional() });
 export type SavedTarget = z.infer<typeof savedTargetSchema>;
-
-/** The part of `addBackupTarget` that runs on the target's node, where the user cannot sign. */
-export const storeTarget = procedure({
-  name: "backup-targets.store",
-  summary: "Test a backup target, and store it on this node",
-  input: targetAdditionSchema.extend({
-    /** The targets that may be added again unchanged. */
-    unapproved: z.array(ulidSchema),
-  }),
-  output: addBackupTarget.output.extend({ standbys: approvalSchema.shape.standbys }),
-  right: addBackupTarget.right,
-  effect: "write",
-  isUntimed: true,
-  at: ({ node }) => node,
-});
-
-/** Unlike `addBackupTarget`, it keeps the id, by which apps name the target, and does not need the drive or server. */
-export const restoreTarget = procedure({
-  name: "backup-targets.restore",
-  summary: "Give a node a saved backup target",
-  input: z.strictObject({
-    node: nodeIdSchema,
-    id: ulidSchema,
-    settings: targetAdditionSchema.omit({ node: true }),
-    mountPoint: z.string().max(4_096).optional(),
-    retirementToken: sha256Schema.optional(),
-  }),
-  output: approvalSchema.pick({ standbys: true }),
-  right: { verb: "update", resource: "backups" },
-  changes: "configuration",
-  at: ({ node }) => node,
-});

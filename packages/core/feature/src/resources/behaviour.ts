@@ -89,7 +89,7 @@ export interface SecretOptions<Spec> {
   /** By default, any three nodes hold it. */
   placementOf?(spec: Spec): Placement;
   /** Places a secret that no edit names, which is erased otherwise. */
-  placementOfOthers?(secret: Candidate): Placement | undefined;
+  placementOfOthers?(secret: Candidate): Placement | "kept" | undefined;
   /** What a trial restore saves in its place, if a plain word will not do. */
   placeholder?(spec: Spec): unknown;
 }

@@ -55,11 +55,3 @@ it("reports a reset with the emergency kit to a channel without the topic", asyn
   await mesh.minutes(1);
   expect(mesh.receiver.received).toMatchObject([{ alerts: [{ text: "ada was reset" }] }]);
 });
-
-it("reports an inherited backup target once for all its holders", async () => {
-  const mesh = await meshWithChannel("ab", { topics: ["security"] });
-  for (const name of ["a", "b"])
-    mesh.emit(mesh.pi(name), "backup.target.inherited", { message: "Check nas" });
-  await mesh.minutes(1);
-  expect(mesh.receiver.received).toMatchObject([{ alerts: [{ text: "Check nas" }] }]);
-});

@@ -68,11 +68,6 @@ export const SECURITY_ALERTS: Readonly<Record<string, Describe>> = {
     }),
   "backup.kit.confirmed": ({ field }) =>
     security("A new emergency kit is in effect", field("message"), { page: "backups" }),
-  "backup.target.inherited": ({ field, period }) =>
-    security("Check a backup target of a removed node", field("message"), {
-      page: "backups",
-      subject: [field("message"), period(DAY_MS)],
-    }),
   "security.certificate.needed": ({ field, node, period }) =>
     security(`${node} needs a new certificate`, field("message"), {
       page: "security/certificates",

@@ -1,11 +1,19 @@
-import { type CommandEntry, command } from "@pi-controller/cli-kit";
+import { type CommandEntry, command, SAMPLE_ULID } from "@pi-controller/cli-kit";
 import { uncheckedPending } from "@pi-controller/schema/save-pending";
-import { keepBackupTarget, listBackups, removeBackupTarget, type TargetView } from "../contract/index.ts";
+import {
+  backupTargets,
+  keepBackupTarget,
+  listBackups,
+  removeBackupTarget,
+  type TargetView,
+} from "../contract/index.ts";
 
 export const removalCommands: readonly CommandEntry[] = [
   command([removeBackupTarget, keepBackupTarget], {
     complete: (values, words) => (words.length === 1 ? values.names("backup target", words[0]) : undefined),
   }),
+  command(backupTargets.procedures.history, { name: "backups target-history", example: SAMPLE_ULID }),
+  command(backupTargets.procedures.undo, { name: "backups undo-target", example: SAMPLE_ULID }),
   command(removeBackupTarget, {
     name: "backups delete-target",
     negatedFlags: { "allow-pending": "Fail if its node is down, instead of leaving the removal pending" },

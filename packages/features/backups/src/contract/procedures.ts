@@ -165,8 +165,7 @@ export const removeBackupTarget = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "backups" },
   changes: "configuration",
-  // Only the node that the user has called can sign a pending removal.
-  at: ({ allowPending, node }) => (allowPending === undefined ? node : undefined),
+  isUntimed: true,
   http: { method: "DELETE", path: "/api/v2/nodes/{node}/backup-targets/{id}", mayBePending: true },
 });
 

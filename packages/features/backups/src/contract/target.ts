@@ -1,3 +1,4 @@
+import { defineResource } from "@pi-controller/procedures/resource";
 import { nodeIdSchema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 
@@ -56,6 +57,44 @@ export const targetAdditionSchema = z.strictObject({
     ),
 });
 export type TargetAddition = z.infer<typeof targetAdditionSchema>;
+
+export const targetSettingsSchema = targetAdditionSchema.omit({ node: true });
+
+export const MAX_STANDBYS = 2;
+
+export const backupTargets = defineResource({
+  kind: "backup-targets",
+  noun: "backup target",
+  key: ["id"],
+  limit: 256,
+  spec: z.strictObject({
+    ...targetViewSchema.pick({ id: true, node: true, place: true }).shape,
+    /** Absent if an earlier release has stored the settings on the target's nodes. The record then only approves it. */
+    kind: targetViewSchema.shape.kind.optional(),
+    /** Where a folder's drive was mounted when it was added. */
+    mountPoint: z.string().max(4_096).optional(),
+    /** The other nodes that get a server's login. */
+    standbys: z.array(nodeIdSchema).max(MAX_STANDBYS).default([]),
+    /** Whether a user has added it, and not only restored or kept it. Apps and volumes use only such targets. */
+    isApproved: z.boolean().default(true),
+    /** Set by an earlier release, for a removal while its node was down. */
+    isRemoved: z.literal(true).optional(),
+    /** A server's address together with its credentials, so that nobody can pair those with another address. */
+    login: targetSettingsSchema.nullish(),
+  }),
+  secret: "login",
+  page: "backups",
+  rights: {
+    list: { verb: "list", resource: "backups" },
+    get: { verb: "list", resource: "backups" },
+    save: { verb: "update", resource: "backups" },
+    delete: { verb: "delete", resource: "backups" },
+  },
+  verbs: ["history", "undo"],
+  names: { history: "backups.target-history", undo: "backups.undo-target" },
+  file: { madeBy: "pictl backups create-target" },
+});
+export type TargetSpec = z.infer<typeof backupTargets.spec>;
 
 /** Exactly one of the two fields is set. */
 export const targetAdditionResultSchema = z.object({

@@ -15,7 +15,7 @@ it.each([
   disk.texts.set("backup-schedule", JSON.stringify({ mesh: before }));
   await migrate({
     ownEdits,
-    openFormer: () => expect.unreachable(),
+    openFormer: (_file, format) => memoryState(manifest).open("targets", format),
     logger: silentLogger,
     paths: { resetCode: "", clusterData: "", trial: "" },
     state: memoryState(manifest, disk),

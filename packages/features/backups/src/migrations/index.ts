@@ -4,12 +4,14 @@ import { stateMap } from "@pi-controller/feature/state";
 import * as z from "zod";
 import type { manifest } from "../manifest.ts";
 import { formerSchedule } from "./schedule.ts";
+import { migrateTargets } from "./targets.ts";
 
-/** The file stays, for a schedule without a signature. */
-export async function migrate({
-  ownEdits,
-  state,
-}: ImportContext & MigrationContext<typeof manifest>): Promise<void> {
+export { formerTargetFiles as formerFiles } from "./targets.ts";
+
+export async function migrate(context: ImportContext & MigrationContext<typeof manifest>): Promise<void> {
+  const { ownEdits, state } = context;
+  await migrateTargets(context);
+  // This file stays, for a schedule without a signature.
   const file = state.open("schedule", stateMap(z.unknown()));
   await file.load();
   await importOwnCopy(ownEdits, "backup-schedule", formerSchedule, file.values());

@@ -10,6 +10,7 @@ import { manifest } from "../manifest.ts";
 import { MESH, restorationCollection, type TargetRecord, targetsCollection } from "../records.ts";
 import { storeProgress } from "../restoring/progress.ts";
 import { openTarget } from "../targets/open-target.ts";
+import { TargetStore } from "../targets/target-store.ts";
 import { Targets } from "../targets/targets.ts";
 import type { ProblemComponents } from "./failures.ts";
 import { backupProblemSource } from "./problem-source.ts";
@@ -28,7 +29,7 @@ async function setUp(...others: string[]) {
   await mesh.add("a", ...others);
   const context = mesh.peer("a").contextOf(manifest);
   const { documents } = context;
-  const ports = { own: documents.own, openTarget, sign: (bytes: Uint8Array) => bytes };
+  const ports = { own: documents.own, openTarget, store: new TargetStore(context) };
   const healthy: ProblemComponents = {
     ...context,
     approvals: { listings: () => [{ id: ID, isApproved: true } as never], unusedStandbysOf: () => [] },

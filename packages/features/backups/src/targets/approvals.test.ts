@@ -1,9 +1,9 @@
 import { HOUR_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { addBackupTarget } from "../contract/index.ts";
-import { approvalsCollection, targetsCollection } from "../records.ts";
-import { Approvals } from "./approvals.ts";
+import { targetsCollection } from "../records.ts";
 import type { TargetSettings } from "./copy-target.ts";
+import { TargetStore } from "./target-store.ts";
 import { BUCKET, ID, startMesh } from "./targets.fixture.ts";
 
 describe("a target counts for apps", () => {
@@ -25,15 +25,12 @@ describe("a target counts for apps", () => {
   }
 
   it("only on the node on which a user has added it", async () => {
-    const { addAsUser, approvedNodes, contextOf, mesh, node } = await start();
+    const { addAsUser, approvedNodes, contextOf, node } = await start();
     await addAsUser();
     const listed = contextOf("b").documents.own.collection(targetsCollection).get(ID) ?? expect.unreachable();
-    const { mesh: shared, own } = contextOf("a").documents;
+    const { own } = contextOf("a").documents;
     await own.collection(targetsCollection).put(ID, listed);
     expect(await approvedNodes()).toEqual([node]);
-    const signed = shared.collection(approvalsCollection).get(ID) ?? expect.unreachable();
-    await shared.collection(approvalsCollection).put(ID, { ...signed, node: mesh.node("a").id });
-    expect(await approvedNodes()).toEqual([]);
   });
 
   async function withLateMember() {
@@ -84,13 +81,10 @@ describe("a target counts for apps", () => {
     expect(approvals.unusedStandbysOf({ id: ID, node })).toEqual([]);
   });
 
-  it("once a user adds an unsigned one again", async () => {
-    const { add, addAsUser, approvedNodes, node } = await start();
-    await add("b");
-    expect(await approvedNodes()).toEqual([]);
-    await addAsUser();
-    expect(await approvedNodes()).toEqual([node]);
-    await expect(addAsUser()).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
+  it("only once if two requests add it at the same time", async () => {
+    const { mesh, node } = await start();
+    const add = () => mesh.begin(addBackupTarget, { ...BUCKET, node });
+    await expect(mesh.run(Promise.all([add(), add()]))).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
   });
 });
 
@@ -124,12 +118,12 @@ it("ranks a node with a backdated token's admission behind those that an admin h
     ["old", { issuedAt: "2", admittedBy: { kind: "authority" } }],
   ]);
   const nodes = { ...context.nodes, all: () => [...members.keys()] };
-  const approvals = new Approvals({
+  const store = new TargetStore({
     ...context,
     nodes,
     trust: { ...context.trust, view: { members } as never },
   });
-  expect(approvals.substitutes()).toEqual(["old", "new", "backdated"]);
+  expect(store.substitutes()).toEqual(["old", "new", "backdated"]);
 });
 
 describe("a mesh without a kit", () => {
@@ -160,8 +154,12 @@ describe("a mesh without a kit", () => {
   });
 
   it("accepts a server again that it already has", async () => {
-    const { add, addAsUser } = await start();
+    const { add, addAsUser, kit } = await start();
+    kit.recipients = () => ["a kit"];
     await add("a");
-    expect(await addAsUser(BUCKET)).toMatchObject({ target: { id: ID } });
+    kit.recipients = () => [];
+    expect(await addAsUser({ ...BUCKET, targetPassword: "second-key" })).toMatchObject({
+      target: { id: ID },
+    });
   });
 });

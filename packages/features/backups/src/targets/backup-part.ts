@@ -1,31 +1,26 @@
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import * as z from "zod";
-import {
-  isRetired,
-  type SavedTarget,
-  savedTargetSchema,
-  type TargetRecord,
-  targetsCollection,
-} from "../records.ts";
+import { type SavedTarget, savedTargetSchema, type TargetRecord, targetsCollection } from "../records.ts";
 import type { Approvals } from "./approvals.ts";
+import type { TargetStore } from "./target-store.ts";
 import type { Targets, TargetsComponents } from "./targets.ts";
 
 export interface TargetsPartComponents extends Pick<TargetsComponents, "documents" | "nodes"> {
-  readonly approvals: Pick<Approvals, "add" | "has">;
-  readonly targets: Pick<Targets, "all" | "atHome" | "heldSecrets" | "observeSecrets">;
-  /** Whether a user has removed the target while its node was down. */
-  readonly isRemoved: (id: string) => boolean;
+  readonly approvals: Pick<Approvals, "has">;
+  readonly store: TargetStore;
+  readonly targets: Pick<Targets, "all" | "atHome">;
 }
 
 /** Saves where backups are copied to, so that the copies go on after a card has died. */
 export function targetsBackupPart(components: TargetsPartComponents): BackupPart<SavedTarget[]> {
-  const { approvals, documents, isRemoved, nodes, targets } = components;
+  const { approvals, documents, nodes, store, targets } = components;
   const toSaved = (records: readonly (TargetRecord & Pick<SavedTarget, "node">)[]): SavedTarget[] =>
     records
-      .filter(({ id }) => !isRemoved(id))
+      .filter((record) => !store.isObsolete(record))
       .map((record) =>
         savedTargetSchema.parse({
           ...record,
+          ...(store.digestOf(record.id) !== undefined && { secretDigest: store.digestOf(record.id) }),
           nodeName: nodes.nameOf(record.node),
           ...(approvals.has(record) && { isApproved: true }),
         }),
@@ -35,8 +30,7 @@ export function targetsBackupPart(components: TargetsPartComponents): BackupPart
     description: "Backup targets",
     schema: z.array(savedTargetSchema),
     secrets: {
-      held: () => targets.heldSecrets(),
-      observe: (listener) => targets.observeSecrets(listener),
+      ...store.logins.secrets.forBackups,
       neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
       namesIn: (saved) =>
         saved.flatMap(({ place, secretDigest }) => (secretDigest ? `the backup target ${place}` : [])),
@@ -57,7 +51,7 @@ export function targetsBackupPart(components: TargetsPartComponents): BackupPart
               .map((record) => ({ ...record, node })),
           )
         : earlier;
-      return saved.filter((target) => !isRetired(documents.mesh, target));
+      return saved.filter((target) => !store.isObsolete(target));
     },
 
     async compare(saved, request) {

@@ -1,15 +1,16 @@
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { findSecret } from "@pi-controller/feature/escrow";
 import type { NodeId } from "@pi-controller/schema";
-import { restoreTarget, type SavedTarget, targetsCollection } from "../records.ts";
-import type { Approvals } from "./approvals.ts";
-import { digestOfEntry, entrySchema, tokenOf } from "./shared-targets.ts";
+import type { TargetSpec } from "../contract/index.ts";
+import { formerSettingsIn } from "../migrations/targets.ts";
+import { type SavedTarget, targetsCollection } from "../records.ts";
+import type { TargetSettings } from "./copy-target.ts";
+import { restoreTarget } from "./procedures.ts";
+import type { TargetStore } from "./target-store.ts";
 import type { Targets, TargetsComponents } from "./targets.ts";
 
 interface Components extends Pick<TargetsComponents, "documents"> {
-  readonly approvals: Pick<Approvals, "add">;
+  readonly store: Pick<TargetStore, "logins">;
   readonly targets: Pick<Targets, "all">;
-  readonly isRemoved: (id: string) => boolean;
 }
 
 /** Finds the saved targets that the mesh lacks. One that exists keeps its present credentials. */
@@ -33,14 +34,13 @@ function differenceOf(
   saved: SavedTarget,
   { calls, context, occasion, secrets, stolen, successorOf }: PartRestoreRequest,
 ): Difference | undefined {
-  const { id, kind, mountPoint, nodeName, place, secretDigest } = saved;
+  const { id, mountPoint, nodeName, place } = saved;
   const node = successorOf(saved.node, nodeName);
   const about = { name: nameOf(saved), change: "Copy backups to it again" };
   if (node !== undefined && isListedAt(components, node, saved)) return undefined;
-  const entry = findSecret(secrets, secretDigest, { schema: entrySchema, digestOf: digestOfEntry });
+  const settings = settingsOf(components, saved, secrets);
   const isSuspect = stolen === true && occasion === "replacement";
-  const lacksLogin =
-    kind !== "folder" && entry !== null && (entry?.record.id !== id || entry.secret.settings.place !== place);
+  const lacksLogin = settings?.place !== place;
   // Apps reach a target through their own node, so a replacement gets it even if a standby makes the copies.
   const canMove = occasion === "replacement" && !isSuspect && !lacksLogin;
   if (!canMove && components.targets.all().some((each) => each.id === id && each.node !== saved.node))
@@ -48,20 +48,23 @@ function differenceOf(
   if (node === undefined) return { ...about, problem: `${nodeName} is no longer in the mesh` };
   if (isSuspect)
     return { ...about, problem: "Only the stolen node vouches for this target. Add it again if it is yours" };
-  if (lacksLogin)
+  if (lacksLogin || settings === undefined)
     return { ...about, problem: "The target's password or key was not saved. Add the target again" };
-  if (components.isRemoved(id)) return { ...about, problem: "The target was removed for good. Add it again" };
-  const login = entry
-    ? { settings: entry.secret.settings, retirementToken: tokenOf(entry) }
-    : { settings: { kind, place } };
-  return {
-    ...about,
-    async apply() {
-      const restored = await calls.call(restoreTarget, { node, id, mountPoint, ...login }, context);
-      if (saved.isApproved === true)
-        await components.approvals.add({ id, node, place, ...restored }, context);
-    },
-  };
+  const input = { node, id, mountPoint, settings, isApproved: saved.isApproved === true };
+  return { ...about, apply: () => calls.call(restoreTarget, input, context) };
+}
+
+/** A folder needs no secret, and a trial restore gets none. */
+function settingsOf(
+  { store }: Components,
+  saved: SavedTarget,
+  secrets: PartRestoreRequest["secrets"] = [],
+): TargetSettings | undefined {
+  const { kind, place, secretDigest } = saved;
+  const copies = secrets.filter(({ digest }) => digest === secretDigest);
+  if (kind === "folder" || copies.some(({ content }) => content === null)) return { kind, place };
+  const login = store.logins.valueAmong(copies, { ...saved, standbys: [], isApproved: true } as TargetSpec);
+  return (login as TargetSettings | undefined) ?? copies.map(formerSettingsIn).find(Boolean);
 }
 
 /** The owner may have added the same place by hand meanwhile. */

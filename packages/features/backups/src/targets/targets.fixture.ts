@@ -1,20 +1,22 @@
 // A mesh whose nodes share backup targets, and the bucket that they copy to.
 import { hash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import type { FeatureContext } from "@pi-controller/feature";
+import { readFileSync } from "node:fs";
+import type { Feature, FeatureContext } from "@pi-controller/feature";
+import { withResources } from "@pi-controller/feature/resources";
+import { secretsFormat } from "@pi-controller/feature/secrets";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { expect } from "vitest";
+import { addBackupTarget } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import { manifest } from "../manifest.ts";
-import { removalsLoader } from "../modules.ts";
-import { additionProcedures, removalProcedures } from "../procedures.ts";
 import { Approvals } from "./approvals.ts";
+import { targetsBackupPart } from "./backup-part.ts";
 import type { CopyTarget, TargetSettings } from "./copy-target.ts";
+import { targetProcedures } from "./procedures.ts";
+import { TargetStore } from "./target-store.ts";
 import { Targets } from "./targets.ts";
 // Preloaded, because the virtual clock does not wait for imports.
-import "./removals.ts";
-import "./shared-targets.ts";
+import "./restoring.ts";
 import "./ssh-target.ts";
 import "./takeover.ts";
 import "./target-identity.ts";
@@ -29,7 +31,6 @@ export const BUCKET = {
   targetPassword: "first-key",
 } as const;
 export const ID = "01JAAAAAAAAAAAAAAAAAAAA900";
-export const FILES = ["backup-targets", "shared-backup-targets"];
 
 /** The integration tests use real servers, which cannot run on a virtual clock. Backups are identified by their id's last digit. */
 function fakeBucket() {
@@ -73,7 +74,6 @@ function fakeBucket() {
 
 export async function startMesh(...names: string[]) {
   const alerts: string[] = [];
-  const inherited: string[] = [];
   const bucket = fakeBucket();
   const kit = { recipients: () => ["a kit"] };
   const contexts = new Map<string, FeatureContext<typeof manifest>>();
@@ -81,23 +81,30 @@ export async function startMesh(...names: string[]) {
     manifests: [manifest],
     features(context, { node }) {
       contexts.set(node.name, context);
+      const store = new TargetStore(context);
       const targets = new Targets({
         ...context,
+        store,
         own: context.documents.own,
         documentOf: (id) => context.documents.node(id),
         files: { fetch: async () => "" },
         openTarget: async (_settings, _drives, onVersionsKept) => bucket.open(onVersionsKept),
-        onInherited: (message) => void inherited.push(message),
         newId: () => ID,
-        sign: (bytes) => Buffer.concat([Buffer.from(node.id), bytes]),
         onCopyFailed: (_, problem) => void alerts.push(problem),
       });
-      const removals = removalsLoader({ ...context, targets });
-      const approvals = new Approvals(context);
-      const parts = { ...context, approvals, kit, maintenance: { checkSoon() {} }, removals, targets };
-      const procedures = [...additionProcedures(parts), ...removalProcedures(parts)];
+      const approvals = new Approvals({ ...context, store });
+      const parts = { ...context, approvals, kit, maintenance: { checkSoon() {} }, store, targets };
+      const procedures = targetProcedures({ ...parts, targetStore: store });
+      const own = {
+        approvals,
+        backupParts: [targetsBackupPart(parts)],
+        procedures,
+        services: [targets],
+        store,
+        targets,
+      };
       return {
-        backups: { approvals, procedures, removals, services: [targets, approvals, removals], targets },
+        backups: withResources([store.resources], own as Feature & typeof own) as Feature & typeof own,
       };
     },
   });
@@ -105,8 +112,9 @@ export async function startMesh(...names: string[]) {
   const at = (name: string) => mesh.peer(name).features.backups.targets;
   const contextOf = (name: string) => contexts.get(name) ?? expect.unreachable();
   return {
-    ...{ alerts, at, bucket, contextOf, inherited, kit, mesh },
-    add: (name: string, settings: TargetSettings = BUCKET) => mesh.run(at(name).add(settings)),
+    ...{ alerts, at, bucket, contextOf, kit, mesh },
+    add: (name: string, settings: TargetSettings = BUCKET) =>
+      mesh.call(addBackupTarget, { ...settings, node: mesh.node(name).id }, { at: name }),
     /** Gives every running node two passes, in which the mesh has these backups. */
     copy: async (...numbers: number[]) => {
       const backups = numbers.map(
@@ -120,10 +128,7 @@ export async function startMesh(...names: string[]) {
     /** The nodes whose card has this text, once it is decrypted. */
     cardsWith: (text: string) =>
       [...contexts.keys()].filter((name) => {
-        const { vault } = contextOf(name);
-        return FILES.map((file) => join(mesh.node(name).directory, file)).some(
-          (path) => existsSync(path) && vault.open(readFileSync(path, "utf8")).includes(text),
-        );
+        return JSON.stringify(contextOf(name).state.open("targets", secretsFormat).all()).includes(text);
       }),
   };
 }

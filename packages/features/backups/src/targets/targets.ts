@@ -1,36 +1,22 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
-import type { HeldSecret } from "@pi-controller/feature/escrow";
-import { LazyService } from "@pi-controller/feature/lazy-service";
-import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
-import type { CallOrigin } from "@pi-controller/procedures";
+import type { MeshContext } from "@pi-controller/feature";
 import {
   abortable,
-  Emitter,
+  attemptEach,
   errorMessage,
-  type Logger,
+  Reconciler,
   SerialQueue,
   type Service,
   Subscriptions,
-  type Unsubscribe,
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type * as z from "zod";
-import { type TargetView, targetAdditionSchema } from "../contract/target.ts";
-import { moveServerTargets } from "../migrations/server-targets.ts";
-import {
-  approvalsCollection,
-  HAND_OVER_TARGET,
-  isRetired,
-  MAX_STANDBYS,
-  type restoreTarget,
-  type TargetRecord,
-  targetsCollection,
-} from "../records.ts";
+import type { TargetView } from "../contract/target.ts";
+import { type TargetRecord, targetsCollection } from "../records.ts";
 import type { CopiedBackups } from "./copy-plan.ts";
 import { type CopyTarget, kitRequired, type TargetSettings } from "./copy-target.ts";
 import type { openTarget } from "./open-target.ts";
-import type { SharedTargets, SharedTargetsComponents } from "./shared-targets.ts";
+import type { TargetStore } from "./target-store.ts";
 import type { TargetSync, TargetSyncComponents } from "./target-sync.ts";
 import type { TargetWatch, TargetWatchComponents } from "./target-watch.ts";
 
@@ -40,29 +26,34 @@ const OFFLINE = "The node is down. Start it, or add the target on another node";
 const CHECK_SERVER_EVERY_MS = 3_600_000;
 /** The same interval, while somebody is looking at the list of targets. */
 const CHECK_WATCHED_SERVER_EVERY_MS = 50_000;
+/** How long a node waits for an edit that the user has just made on another one, and for its login. */
+const WAIT_FOR_EDIT_MS = 10_000;
 const MAX_PROBLEM_CHARACTERS = 500;
-
-export const targetsFormat: StateFormat<TargetSettings, StateMap<TargetSettings>> = stateMap(
-  targetAdditionSchema.omit({ node: true }),
-);
 
 export interface TargetsComponents
   extends TargetSyncComponents,
     Pick<TargetWatchComponents, "onCopyFailed">,
-    Omit<SharedTargetsComponents, "onChange"> {
+    Pick<MeshContext, "clock" | "documents" | "logger" | "nodes" | "random"> {
+  readonly store: TargetStore;
   readonly own: WritableDocument;
   readonly documentOf: (node: NodeId) => ReadonlyDocument;
   readonly openTarget: typeof openTarget;
   readonly newId: () => string;
-  readonly logger: Logger;
 }
 
 interface AdditionOptions {
-  readonly beginChange?: CallOrigin["beginChange"];
   /** Refuses a folder on a network share, which would get no backups. */
   readonly lacksKit?: boolean;
   /** The targets that may be added again unchanged, for a user to sign them. */
   readonly unapproved?: readonly string[];
+}
+
+/** A target that has passed its test. */
+export interface TestedTarget {
+  /** That of the target at the same place, if this node has one. */
+  readonly id: string;
+  readonly settings: TargetSettings;
+  readonly mountPoint?: string | undefined;
 }
 
 type ListedTarget = TargetRecord & { readonly node: NodeId };
@@ -70,59 +61,42 @@ type ListedTarget = TargetRecord & { readonly node: NodeId };
 /** The storage outside the mesh that this node copies backups to. Most of its code is loaded with the first target. */
 export class Targets implements Service {
   readonly name = "backup targets";
-  readonly #folders: StateMap<TargetSettings>;
-  readonly #shared: LazyService<SharedTargets>;
-  readonly #subscriptions = new Subscriptions();
   readonly #components: TargetsComponents;
+  readonly #store: TargetStore;
+  readonly #subscriptions = new Subscriptions();
   readonly #queue = new SerialQueue();
-  readonly #migration = new SerialQueue();
-  /** Keeps simultaneous requests from adding one target twice, without waiting for a running copy. */
-  readonly #additions = new SerialQueue();
+  readonly #cleanUp: Reconciler;
   /** When each target was last checked, by id. */
   readonly #checkedMs = new Map<string, number>();
   /** By id: see `TargetRecord.versionsKept`. The next check of the target saves it. */
   readonly #versionsKept = new Map<string, string>();
-  readonly #secretsChanged: Emitter<void>;
   #isWatched = false;
   /** Loaded once the mesh has a target. */
   #watch: TargetWatch | undefined;
 
   constructor(components: TargetsComponents) {
     this.#components = components;
-    this.#folders = components.state.open("targets", targetsFormat);
-    this.#secretsChanged = new Emitter((error) =>
-      components.logger.error({ error }, "A listener for backup targets failed"),
-    );
-    this.#shared = new LazyService("shared backup targets", async () => {
-      const { SharedTargets } = await import("./shared-targets.ts");
-      return new SharedTargets({ ...components, onChange: () => this.#secretsChanged.emit() });
+    this.#store = components.store;
+    this.#cleanUp = new Reconciler(components, {
+      pass: () => this.#dropRemoved(),
+      failureMessage: "Could not forget a removed backup target",
     });
   }
 
   async start(): Promise<void> {
-    await this.#shared.start();
-    await this.#load().catch((error: unknown) =>
-      this.#components.logger.warn({ error }, "Could not load the backup targets yet"),
-    );
-    this.#subscriptions.add(
-      this.#components.network.handle(HAND_OVER_TARGET, async (request) => {
-        await this.#load();
-        return (await this.#shared.load()).answer(request);
-      }),
-    );
+    this.#subscriptions.add(this.#store.resources.observe(() => this.#cleanUp.trigger()));
+    this.#cleanUp.trigger();
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
-    await this.#shared.stop();
+    this.#cleanUp.stop();
   }
 
   /** Precedes each use of the credentials, so that unreadable ones never count as lost. @throws MeshError UNAVAILABLE */
   async #load(): Promise<void> {
-    await this.#folders.load();
-    const { own, state } = this.#components;
-    await this.#migration.run(() => moveServerTargets(this.#folders, own, () => this.#shared.load()));
-    if (state.exists("sharedTargets")) await this.#shared.load();
+    await this.#store.logins.secrets.load();
+    await this.#store.resources.log.adopt();
   }
 
   /** The targets of all nodes. */
@@ -135,45 +109,21 @@ export class Targets implements Service {
       nodeName: nodes.nameOf(node),
       standbyNames: standbys.filter((each) => nodes.all().includes(each)).map((each) => nodes.nameOf(each)),
       copies: copies.length,
+      ...this.#pendingOf(id),
     }));
+  }
+
+  #pendingOf(id: string): Pick<TargetView, "pending"> {
+    const since = this.#store.removedAt(id);
+    return since === undefined ? {} : { pending: { change: "delete", since } };
   }
 
   /** The records of all targets. Each names the node that it was added on, if known, even while a standby copies. */
   atHome(): readonly ListedTarget[] {
     return this.#records().map((record) => {
-      const home = this.#components.nodes
-        .all()
-        .find((node) => node === this.#shared.loaded?.homeOf(record.id));
+      const home = this.#components.nodes.all().find((node) => node === this.#store.homeOf(record.id));
       return { ...record, ...this.#digestOf(record.id), node: home ?? record.node };
     });
-  }
-
-  /** See `PartSecrets.held`. */
-  async heldSecrets(): Promise<readonly HeldSecret[]> {
-    await this.#load();
-    return this.#shared.loaded?.heldSecrets() ?? [];
-  }
-
-  observeSecrets(listener: () => void): Unsubscribe {
-    return this.#secretsChanged.on(listener);
-  }
-
-  /** Adds a saved target without contacting it, unless this node has it. Files of backups that the mesh does not list are left alone. */
-  async restore({
-    id,
-    mountPoint,
-    retirementToken,
-    settings,
-  }: z.output<typeof restoreTarget.input>): Promise<void> {
-    const records = this.#components.own.collection(targetsCollection);
-    await this.#load();
-    await this.#additions.run(async () => {
-      if (records.get(id) !== undefined) return;
-      if (settings.kind === "folder") await this.#folders.set(id, settings);
-      else await (await this.#shared.load()).restore(id, settings, retirementToken ?? null);
-      await records.put(id, { ...this.#newRecord(id, settings, mountPoint), isRestored: true });
-    });
-    await this.#share();
   }
 
   /** Whether backups reach a drive or a server, and not only a folder on a system disk. Servers get none without a kit. */
@@ -190,27 +140,21 @@ export class Targets implements Service {
 
   /** One for each target. A node that is down still has its record after another has taken over, or removed the target. */
   #records(): readonly ListedTarget[] {
-    const { documentOf, documents, nodes } = this.#components;
+    const { documentOf, nodes } = this.#components;
+    // Only a folder waits for its node. A server's login has been erased.
     const all = nodes.all().flatMap((node) =>
       documentOf(node)
         .collection(targetsCollection)
         .all()
-        .filter((record) => nodes.isAlive(node) || !isRetired(documents.mesh, record))
+        .filter((record) => record.kind === "folder" || !this.#store.isObsolete(record))
         .map((record) => ({ ...record, node })),
     );
     return [...Map.groupBy(all, ({ id }) => id)].flatMap(([id, records]) => {
-      const holders = this.#shared.loaded?.holdersOf(id) ?? [];
+      const holders = this.#store.holdersOf(id);
       const proven = holders.flatMap((holder) => records.filter(({ node }) => node === holder));
       const candidates = proven.length > 0 ? proven : records;
       return candidates.find(({ node }) => nodes.isAlive(node)) ?? candidates.slice(0, 1);
     });
-  }
-
-  /** The other nodes that have proved that they hold the credentials of one of this node's targets, live ones first. */
-  standbysOf(id: string): NodeId[] {
-    const { nodes } = this.#components;
-    const others = this.#shared.loaded?.holdersOf(id).filter((node) => node !== nodes.self) ?? [];
-    return [...new Set([...others.filter((node) => nodes.isAlive(node)), ...others])].slice(0, MAX_STANDBYS);
   }
 
   /** See `BackupStorage.standbyFor`. @param signed see `Approvals.nodesOf`. Any member can add itself to the keeper's list */
@@ -243,18 +187,18 @@ export class Targets implements Service {
   }
 
   /**
-   * Tests a target, and adds it if it passes. If this node already has it with other credentials, they are replaced.
+   * Tests a target that a user wants to add. If this node already has it, the user may replace its credentials.
    *
-   * @returns its id; or, for an SSH server without `hostKey`, only the host key for the user to verify
+   * @returns for an SSH server without `hostKey`, only the host key for the user to verify
    * @throws MeshError INVALID_ARGUMENT naming the field; ALREADY_EXISTS; FAILED_PRECONDITION; and as `testTarget`
    */
-  async add(
+  async test(
     settings: TargetSettings,
-    { beginChange, lacksKit = false, unapproved = [] }: AdditionOptions = {},
-  ): Promise<{ readonly hostKey: string } | { readonly id: string }> {
+    { lacksKit = false, unapproved = [] }: AdditionOptions = {},
+  ): Promise<{ readonly hostKey: string } | TestedTarget> {
     await this.#load();
     const { sshPlace, sshSettingsToStore } = await import("./ssh-target.ts");
-    const { findAt } = await import("./target-identity.ts");
+    const { findAt, hasSameLogin } = await import("./target-identity.ts");
     const { testTarget } = await import("./verify.ts");
     if (settings.kind === "ssh" && settings.hostKey === undefined) {
       const { fetchHostKey } = await import("@pi-controller/hosts/ssh");
@@ -268,75 +212,72 @@ export class Targets implements Service {
     }
     await testTarget(target, `pi-controller-test-${id}`).finally(() => target.close());
     const stored = await sshSettingsToStore(settings);
-    const added = await this.#additions.run(async () => {
-      const records = this.#components.own.collection(targetsCollection).all();
-      const existing = await findAt(stored, records, (each) => this.#settingsOf(each));
-      if (existing === undefined) {
-        beginChange?.();
-        await this.#create(id, stored, target.mountPoint);
-        return { id };
-      }
-      await this.#queue.run(() => {
-        beginChange?.();
-        return this.#replaceLogin(existing.id, stored, unapproved.includes(existing.id));
-      });
-      return { id: existing.id };
-    });
-    await this.#share();
-    return added;
+    const records = this.#components.own.collection(targetsCollection).all();
+    const existing = await findAt(stored, records, (each) => this.#settingsOf(each));
+    if (existing === undefined) return { id, settings: stored, mountPoint: target.mountPoint };
+    const current = this.#settingsOf(existing.id);
+    const isSame = current !== undefined && hasSameLogin(current, stored);
+    if (isSame && existing.versionsKept === undefined && !unapproved.includes(existing.id))
+      throw new MeshError("ALREADY_EXISTS", `This node already has the backup target ${existing.place}`);
+    return { id: existing.id, settings: stored, mountPoint: existing.mountPoint };
   }
 
-  /** Never rejects, because a full card must not stop the copies. The next pass tries again. */
-  async #share(): Promise<void> {
-    await this.#shared.loaded
-      ?.reconcile()
-      .catch((error: unknown) =>
-        this.#components.logger.warn({ error }, "Could not share the backup targets with other nodes"),
-      );
+  /**
+   * Lists a target that a user has just signed for this node. An existing record stays, so that its copies still count and expire.
+   *
+   * @param version that of the user's edit
+   * @throws MeshError UNAVAILABLE if the edit or its login does not arrive
+   */
+  async adopt(
+    id: string,
+    { isRestored, version }: { readonly isRestored: boolean; readonly version: number },
+  ): Promise<void> {
+    const { logins, resources } = this.#store;
+    const records = this.#components.own.collection(targetsCollection);
+    const hasArrived = () =>
+      (resources.find(id)?.version ?? 0) >= version && this.#settingsOf(id) !== undefined;
+    await logins.secrets.until(hasArrived, WAIT_FOR_EDIT_MS);
+    const list = async (): Promise<void> => {
+      const settings = hasArrived() ? this.#settingsOf(id) : undefined;
+      if (settings === undefined)
+        throw new MeshError("UNAVAILABLE", "The backup target is saved, but has not reached its node yet");
+      const { versionsKept: _, ...record } = records.get(id) ?? this.#newRecord(id, settings);
+      this.#versionsKept.delete(id);
+      this.#checkedMs.delete(id);
+      const restored = isRestored && { isRestored };
+      await records.put(id, {
+        ...record,
+        ...this.#digestOf(id),
+        ...restored,
+        place: settings.place,
+        problem: null,
+      });
+    };
+    // A new target need not wait for a running copy.
+    await (records.get(id) === undefined ? list() : this.#queue.run(list));
   }
 
   #settingsOf(id: string): TargetSettings | undefined {
-    return this.#folders.get(id) ?? this.#shared.loaded?.settingsOf(id);
+    return this.#store.settingsOf(id);
   }
 
-  async #store(id: string, settings: TargetSettings): Promise<void> {
-    await (settings.kind === "folder" ? this.#folders : await this.#shared.load()).set(id, settings);
-  }
-
-  async #create(id: string, settings: TargetSettings, mountPoint: string | undefined): Promise<void> {
-    const { own } = this.#components;
-    await this.#store(id, settings);
-    await own.collection(targetsCollection).put(id, this.#newRecord(id, settings, mountPoint));
-  }
-
-  #newRecord(id: string, { kind, place }: TargetSettings, mountPoint: string | undefined): TargetRecord {
+  #newRecord(id: string, { kind, place }: TargetSettings): TargetRecord {
+    const mountPoint = this.#store.resources.find(id)?.spec.mountPoint;
     const drive = mountPoint === undefined ? {} : { mountPoint };
     const empty = { copies: [], clusterCopies: [], copiedAt: null, problem: null };
-    return { id, kind, place, ...drive, ...empty, ...this.#digestOf(id) };
+    return { id, kind, place, ...drive, ...empty, ...this.#standbysOf(id), ...this.#digestOf(id) };
+  }
+
+  #standbysOf(id: string): Pick<TargetRecord, "standbys"> {
+    const holders = this.#store.holdersOf(id);
+    return holders.length === 0
+      ? {}
+      : { standbys: holders.filter((node) => node !== this.#components.nodes.self) };
   }
 
   #digestOf(id: string): Pick<TargetRecord, "secretDigest"> {
-    const secretDigest = this.#shared.loaded?.digestOf(id);
+    const secretDigest = this.#store.digestOf(id);
     return secretDigest === undefined ? {} : { secretDigest };
-  }
-
-  /** Keeps the record, so that the existing copies still count and expire. */
-  async #replaceLogin(id: string, settings: TargetSettings, mayBeSame: boolean): Promise<void> {
-    const { own } = this.#components;
-    const { hasSameLogin } = await import("./target-identity.ts");
-    const { versionsKept, ...record } = this.#get(id);
-    this.#versionsKept.delete(id);
-    const current = this.#settingsOf(id);
-    const isSame = current !== undefined && hasSameLogin(current, settings);
-    if (isSame && versionsKept === undefined) {
-      if (mayBeSame) return;
-      throw new MeshError("ALREADY_EXISTS", `This node already has the backup target ${record.place}`);
-    }
-    if (!isSame) await this.#store(id, settings);
-    await own
-      .collection(targetsCollection)
-      .put(id, { ...record, ...this.#digestOf(id), place: settings.place, problem: null });
-    this.#checkedMs.delete(id);
   }
 
   /** @throws MeshError NOT_FOUND, naming the node that has the target if another one does */
@@ -351,10 +292,9 @@ export class Targets implements Service {
   /** Connects to a target whose credentials this node has. The caller closes it. @throws MeshError NOT_FOUND; and as `openTarget` */
   async open(id: string): Promise<CopyTarget> {
     await this.#load();
-    const shared = this.#shared.loaded?.settingsOf(id);
-    if (shared !== undefined) return this.#open(id, shared);
+    const settings = this.#settingsOf(id);
+    if (settings !== undefined && settings.kind !== "folder") return this.#open(id, settings);
     const { mountPoint } = this.#get(id);
-    const settings = this.#folders.get(id);
     if (settings === undefined)
       throw new MeshError("NOT_FOUND", `Cannot open backup target ${id}: ${FORGOTTEN}`);
     return this.#open(id, settings, mountPoint);
@@ -367,26 +307,28 @@ export class Targets implements Service {
     return openTarget(settings, drives, (reason) => this.#versionsKept.set(id, reason));
   }
 
-  /** Whether this node can `remove` a target. */
-  async holds(id: string): Promise<boolean> {
-    await this.#load();
-    return (this.#settingsOf(id) ?? this.#components.own.collection(targetsCollection).get(id)) !== undefined;
-  }
-
-  /** Makes all nodes forget a target and its credentials. The copies stay. @throws MeshError NOT_FOUND */
-  async remove(id: string, beginChange?: CallOrigin["beginChange"]): Promise<void> {
-    const { documents, own } = this.#components;
+  /** @throws MeshError NOT_FOUND unless this node has the target */
+  async requireOwn(id: string): Promise<void> {
     await this.#load();
     if (this.#settingsOf(id) === undefined) this.#get(id);
-    await this.#queue.run(async () => {
-      beginChange?.();
-      await this.#shared.loaded?.retire(id);
-      await own.collection(targetsCollection).delete(id);
-      await this.#folders.set(id, undefined);
-      this.#checkedMs.delete(id);
-      const approvals = documents.mesh.collection(approvalsCollection);
-      if (approvals.get(id) !== undefined) await approvals.delete(id);
-    });
+  }
+
+  /** Resolves once this node has forgotten a target that a user has just removed, or has waited in vain for that edit. */
+  async drop(id: string): Promise<void> {
+    await this.#store.logins.secrets.until(() => this.#store.removedAt(id) !== undefined, WAIT_FOR_EDIT_MS);
+    await this.#dropRemoved();
+  }
+
+  /** The copies stay. */
+  #dropRemoved(): Promise<void> {
+    const records = this.#components.own.collection(targetsCollection);
+    const removed = records.all().filter((record) => this.#store.isObsolete(record));
+    return attemptEach(removed, ({ id }) =>
+      this.#queue.run(async () => {
+        this.#checkedMs.delete(id);
+        await records.delete(id);
+      }),
+    );
   }
 
   /** Brings this node's targets up to date. A target's failure goes into its record, and does not reject. */
@@ -394,11 +336,10 @@ export class Targets implements Service {
     const checkEveryMs = this.#isWatched ? CHECK_WATCHED_SERVER_EVERY_MS : CHECK_SERVER_EVERY_MS;
     this.#isWatched = false;
     await this.#load();
-    await this.#share();
+    await this.#dropRemoved();
     await this.#checkOtherNodes(wanted);
     await this.#tellForgotten();
-    const added = this.#folders.all().map(([id]) => id);
-    for (const id of new Set([...added, ...(this.#shared.loaded?.ids() ?? [])])) {
+    for (const id of this.#store.ids()) {
       const { TargetSync } = await import("./target-sync.ts");
       await this.#queue.run(async () => {
         if (!(await this.#updateDuty(id))) return;
@@ -416,17 +357,21 @@ export class Targets implements Service {
 
   /** Takes a target over from another holder, or gives it back. @returns whether this node makes its copies */
   async #updateDuty(id: string): Promise<boolean> {
-    const shared = this.#shared.loaded;
-    const settings = shared?.settingsOf(id);
-    const secretDigest = shared?.digestOf(id);
-    if (!shared || !settings || !secretDigest) return true;
     const { dutyFor } = await import("./takeover.ts");
     const records = this.#components.own.collection(targetsCollection);
+    const [settings, secretDigest] = [this.#settingsOf(id), this.#store.digestOf(id)];
+    if (settings === undefined) return false;
+    if (secretDigest === undefined) {
+      // A user has undone the folder's removal.
+      if (records.get(id) === undefined && this.#store.resources.find(id)?.spec.kind === "folder")
+        await records.put(id, { ...this.#newRecord(id, settings), isRestored: true });
+      return true;
+    }
     const before = records.get(id);
     const { isCopier, record } = dutyFor(
       this.#components,
       { ...settings, id, secretDigest },
-      shared.holdersOf(id),
+      this.#store.holdersOf(id),
     );
     // The other node may only be restarting, so the server is left alone until there is something to copy.
     if (isCopier && before === undefined) this.#checkedMs.set(id, this.#components.now());

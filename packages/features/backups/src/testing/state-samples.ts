@@ -1,4 +1,4 @@
-import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
+import { type StateSamples, secretsSample, stateSample } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { clusterKeysFormat } from "../clusters/cluster-restores.ts";
 import type { manifest } from "../manifest.ts";
@@ -6,23 +6,12 @@ import { moveFormat, type PendingRestore, pendingRestoreFormat } from "../pendin
 import { type Progress, progressFormat } from "../rekeying/progress.ts";
 import { restoreContentFormat } from "../restoring/content.ts";
 import { scheduleFormat } from "../schedule.ts";
-import type { TargetSettings } from "../targets/copy-target.ts";
-import { removalsFormat } from "../targets/removals.ts";
-import { sharedTargetsFormat } from "../targets/shared-targets.ts";
-import { targetsFormat } from "../targets/targets.ts";
 
 const at = new Date(0).toISOString();
 const node = sampleNodeId(1);
 const schedule = { everyHours: 24, keep: 14 };
 const move = { mesh: "new mesh", formerNode: node, name: "shed" };
 const progress: Progress = { startedAt: at, remaining: [], tasks: [], nodes: [], parts: {} };
-const bucket: TargetSettings = {
-  kind: "s3",
-  place: "https://s3.invalid/pis",
-  userName: "id",
-  targetPassword: "key",
-};
-const sharedRecord = { id: "01JAAAAAAAAAAAAAAAAAAAA001", home: node, site: "", secretDigest: "a".repeat(64) };
 const content = {
   mesh: "new mesh",
   source: { sha256: "a".repeat(64), stolen: false, signature: "signature" },
@@ -50,15 +39,7 @@ export const stateSamples: StateSamples<typeof manifest> = {
     progress,
     { ...progress, nodes: [{ id: node, name: "shed", isChosen: true }] },
   ]),
-  targets: stateSample(targetsFormat, [bucket, { kind: "folder", place: "/mnt/usb" }]),
-  sharedTargets: stateSample(sharedTargetsFormat, [
-    { record: sharedRecord, secret: { salt: "first", settings: bucket, replaces: null } },
-    { record: sharedRecord, secret: { salt: "second", settings: bucket, replaces: "b".repeat(64) } },
-  ]),
-  removals: stateSample(removalsFormat, [
-    { id: sharedRecord.id, isCancelled: false, savedAt: at, version: 1, signature: "signature" },
-    { id: sharedRecord.id, isCancelled: true, savedAt: at, version: 2, signature: "signature" },
-  ]),
+  targets: secretsSample,
   schedule: stateSample(scheduleFormat, [{ schedule }, { schedule: { everyHours: null, keep: 2 } }]),
   clusterKeys: stateSample(clusterKeysFormat, [`${"A".repeat(22)}==`, `${"Q".repeat(22)}==`]),
 };

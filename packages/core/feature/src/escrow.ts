@@ -42,18 +42,6 @@ export type SealedData = z.infer<typeof sealedDataSchema>;
 /** What a trial restore uses in place of a secret. */
 export const PLACEHOLDER = "trial-restore";
 
-/** The secrets among the entries of a `SecretSettings`, as JSON. */
-export function heldAsJson(
-  entries: readonly {
-    readonly record: { readonly secretDigest: string | null };
-    readonly secret?: unknown;
-  }[],
-): HeldSecret[] {
-  return entries.flatMap(({ record: { secretDigest: digest }, secret }) =>
-    digest === null || secret === undefined ? [] : [{ digest, content: Buffer.from(JSON.stringify(secret)) }],
-  );
-}
-
 /**
  * Finds the genuine copy of a secret that was handed in as JSON.
  *

@@ -4,23 +4,17 @@ import { defineManifest } from "@pi-controller/schema";
 import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
 import { lineageField } from "./lineage.ts";
-import { SecretSettings } from "./secret-settings.ts";
 import { stateMap } from "./state/index.ts";
 import { TestMesh } from "./testing/index.ts";
+import { ownCopyIn, VersionedCollection } from "./versioned-collection.ts";
 
 const schema = z.object({
   version: z.int(),
   colour: z.string().nullable(),
-  secretDigest: z.string().nullable(),
   signature: z.string(),
   ...lineageField,
 });
 const collection = defineCollection({ name: "lamp", backup: { omitted: "transient" }, schema });
-const entrySchema = z.object({
-  record: schema,
-  secret: z.string().optional(),
-  lostSecrets: z.array(z.string()).optional(),
-});
 const manifest = defineManifest({
   name: "lamp",
   resources: {},
@@ -36,21 +30,18 @@ const manifest = defineManifest({
   vaultSubject: "lamp",
 });
 const KEY = "lamp";
-const digestOfSecret = (secret: string) => hash("sha256", secret);
 
 async function startMesh(...names: readonly string[]) {
   const remove = vi.fn(async () => {});
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const file = context.state.open("copy", stateMap(entrySchema));
-      const settings = new SecretSettings<z.infer<typeof schema>, string>(context, {
+      const file = context.state.open("copy", stateMap(schema));
+      const records = new VersionedCollection<z.infer<typeof schema>>(context, {
         kind: "lamp",
         collection,
-        file,
-        digestOf: ({ colour, secretDigest, version }) =>
-          hash("sha256", JSON.stringify([colour, secretDigest, version])),
-        digestOfSecret,
+        copy: ownCopyIn(file),
+        digestOf: ({ colour, version }) => hash("sha256", JSON.stringify([colour, version])),
         keyOf: () => KEY,
         rightsOf: () => [{ verb: "update", resource: "mesh" }],
         describe: ({ colour }) => `${colour}`,
@@ -58,8 +49,8 @@ async function startMesh(...names: readonly string[]) {
         removerOf: () => remove,
         conflicts: { contentOf: ({ colour }) => ({ colour }), pageOf: () => "lamp" },
       });
-      const loader = { name: "file", start: () => settings.load(), stop: async () => {} };
-      return { lamp: { file, settings, services: [loader, settings.records] } };
+      const loader = { name: "file", start: () => file.load(), stop: async () => {} };
+      return { lamp: { file, records, services: [loader, records] } };
     },
   });
   await mesh.add(...names);
@@ -68,23 +59,22 @@ async function startMesh(...names: readonly string[]) {
   const document = mesh.node("a").documents.mesh.collection(collection);
   return {
     ...{ document, lamp, mesh, remove, settle },
-    own: (name: string) => lamp(name).settings.get(KEY)?.record,
-    list: (name: string) => lamp(name).settings.records.list(),
-    set: async (at: string, colour: string | null, { secret = "secret", user = "ada", version = 0 } = {}) => {
-      const { settings } = lamp(at);
+    own: (name: string) => lamp(name).file.get(KEY),
+    list: (name: string) => lamp(name).records.list(),
+    set: async (at: string, colour: string | null, { user = "ada", version = 0 } = {}) => {
+      const { records } = lamp(at);
       const unsigned = {
-        version: version || settings.records.nextVersion(KEY),
+        version: version || records.nextVersion(KEY),
         colour,
-        secretDigest: digestOfSecret(secret),
       };
-      const record = await settings.records.sign(unsigned, mesh.caller({ at, user }));
-      await settings.keep(record, secret);
-      await settings.records.publish(KEY);
+      const record = await records.sign(unsigned, mesh.caller({ at, user }));
+      await records.keep(record);
+      await records.publish(KEY);
       await settle();
       return record;
     },
     forge: async (version: number) => {
-      await document.put(KEY, { version, colour: "forged", secretDigest: null, signature: "forged" });
+      await document.put(KEY, { version, colour: "forged", signature: "forged" });
       await settle();
     },
   };
@@ -200,47 +190,16 @@ describe("a forgery with the highest version", () => {
   });
 });
 
-describe("a setting's secret", () => {
-  it("stays on its node unless it has a placement", async () => {
-    const { lamp, set } = await startMesh("a", "b");
-    await set("a", "red");
-    expect(["a", "b"].map((name) => lamp(name).settings.get(KEY)?.secret)).toEqual(["secret", undefined]);
-  });
-
-  it("is stored in the same write as its record", async () => {
-    const { lamp, set } = await startMesh("a");
-    const write = vi.spyOn(lamp("a").file, "set");
-    const record = await set("a", "red");
-    expect(write.mock.calls).toEqual([[KEY, { record, secret: "secret" }]]);
-  });
-
-  it("is refused if it does not match the digest", async () => {
-    const { lamp, set } = await startMesh("a", "b");
-    const record = await set("a", "red");
-    expect(await lamp("b").settings.keep(record, "wrong")).toBe(false);
-  });
-
-  it.each([
-    ["replaced", "green", "other"],
-    ["deleted", null, "secret"],
-  ])("is erased when it is %s on another node", async (_, colour, secret) => {
-    const { lamp, set } = await startMesh("a", "b");
-    await set("a", "red");
-    await set("b", colour, { secret });
-    expect(lamp("a").settings.get(KEY)?.secret).toBeUndefined();
-  });
-});
-
 describe("a lost edit", () => {
   async function afterSplit() {
     const home = await startMesh("a", "b");
     home.mesh.partition(["b"]);
-    await home.set("a", "red", { secret: "of red" });
+    await home.set("a", "red");
     await home.set("b", "green");
     await home.set("b", "blue");
     home.mesh.heal();
     await home.settle();
-    const [conflict] = await home.lamp("b").settings.records.conflicts();
+    const [conflict] = await home.lamp("b").records.conflicts();
     async function resolve(action: "discard" | "restore", user = "ada") {
       await home.mesh.run(
         Promise.resolve(conflict?.[action]?.(home.mesh.caller({ at: "b", user }), undefined)),
@@ -249,22 +208,6 @@ describe("a lost edit", () => {
     }
     return { ...home, resolve };
   }
-
-  it("gets its secret back when a node without that secret restores it", async () => {
-    const { lamp, mesh, resolve } = await afterSplit();
-    await mesh.restart("a");
-    await resolve("restore");
-    expect(lamp("a").settings.get(KEY)).toEqual({
-      record: expect.objectContaining({ colour: "red" }),
-      secret: "of red",
-    });
-  });
-
-  it("has its secret erased when it is discarded", async () => {
-    const { lamp, resolve } = await afterSplit();
-    await resolve("discard");
-    expect(JSON.stringify(lamp("a").file.all())).not.toContain("of red");
-  });
 
   it.each(["discard", "restore"] as const)("refuses to %s for a user who may not make it", async (action) => {
     const { mesh, resolve } = await afterSplit();
@@ -281,11 +224,8 @@ describe("a lost edit", () => {
 
   it("is listed if the winner arrives while it is being signed", async () => {
     const { lamp, mesh, set, settle } = await startMesh("a", "b");
-    const { records } = lamp("a").settings;
-    const record = await records.sign(
-      { version: 1, colour: "red", secretDigest: null },
-      mesh.caller({ at: "a" }),
-    );
+    const { records } = lamp("a");
+    const record = await records.sign({ version: 1, colour: "red" }, mesh.caller({ at: "a" }));
     await set("b", "green");
     await set("b", "blue");
     await mesh.run(records.keep(record));
@@ -300,11 +240,11 @@ describe("a cautious edit", () => {
     for (const colour of ["red", "green"])
       await set("a", colour, {
         user: "bob",
-        version: lamp("a").settings.records.newVersion(KEY, { isCautious: true }),
+        version: lamp("a").records.newVersion(KEY, { isCautious: true }),
       });
     mesh.users.removeAsStolen("bob");
     await mesh.add("b");
-    await set("b", "blue", { version: lamp("b").settings.records.newVersion(KEY) });
+    await set("b", "blue", { version: lamp("b").records.newVersion(KEY) });
     expect(own("a")?.colour).toBe("blue");
   });
 });
@@ -316,5 +256,5 @@ it("finds no conflict in the edit after two identical ones", async () => {
   mesh.heal();
   await settle();
   await set("a", "green");
-  expect(await lamp("b").settings.records.conflicts()).toEqual([]);
+  expect(await lamp("b").records.conflicts()).toEqual([]);
 });

@@ -1,5 +1,5 @@
 import { PLACEHOLDER } from "@pi-controller/feature/escrow";
-import { ResourceStore, secretDigestOf } from "@pi-controller/feature/resources";
+import { ResourceStore, type Saved, secretDigestOf } from "@pi-controller/feature/resources";
 import { secretsFormat } from "@pi-controller/feature/secrets";
 import { fieldError, type NodeId } from "@pi-controller/schema";
 import { alertChannels, type ChannelSpec, type ChannelView, type Destination } from "../contract/index.ts";
@@ -48,12 +48,19 @@ export class ChannelStore {
       show: ({ name }) => show(name),
       describe: ({ kind, name }) => `Alert channel ${name} (${kind})`,
       secret: { context, file: context.state.open("destinations", secretsFormat), placeholder },
-      backup: { name: "alerts" },
+      backup: { name: "alerts", save: () => this.#saved() },
       formerly: formerChannels(context.documents.mesh),
     });
     const forget = () => void (this.#all = undefined);
     this.resources.observe(forget);
     this.resources.secret?.secrets.observe(forget);
+  }
+
+  /** With the destinations that this node holds. Replacing the mesh's keys opens no escrow, and alerts must go on afterwards. */
+  #saved(): Saved<ChannelSpec> | undefined {
+    const { secret } = this.resources;
+    const resources = this.resources.all().map(({ spec }) => secret?.reveal(spec) ?? spec);
+    return resources.length === 0 ? undefined : { resources, nodeNames: {} };
   }
 
   /** In order of name. */

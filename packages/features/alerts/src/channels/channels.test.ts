@@ -1,3 +1,4 @@
+import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testing";
 import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import { alertChannels, type ChannelSpec } from "../contract/index.ts";
@@ -68,6 +69,16 @@ it("keeps a new destination against a later edit of the options on the other sid
   mesh.heal();
   await mesh.minutes(1);
   expect(mesh.pi("b").store.get("phone").destination).toMatchObject({ url: `${SECRET_URL}-2` });
+});
+
+it("carries a holder's channel over to a mesh with new keys, which gets no secrets from the escrow", async () => {
+  const mesh = await meshWithChannel("a");
+  const [part = expect.unreachable()] = mesh.peer("a").features.alerts.backupParts ?? [];
+  const saved = await savedBy(part);
+  await mesh.delete("a");
+  const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller() });
+  await mesh.run(applyAll((await part.compare?.(saved, request))?.differences));
+  expect(mesh.pi("a").store.get("phone").destination).toMatchObject({ url: SECRET_URL });
 });
 
 describe("a webhook for a service", () => {

@@ -10,6 +10,7 @@ import { fileProcedures } from "@pi-controller/procedures/resource-file";
 import { accessModelOf } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { sections } from "../../../packages/cli/src/home/sections.ts";
+import { commandNamed } from "../../../packages/cli/src/tree/tree.ts";
 import { repositoryRoot } from "../../../scripts/processes.ts";
 
 const WITHOUT_CONTRACT: Readonly<Record<string, string>> = {
@@ -64,6 +65,18 @@ it("demands only rights that a manifest declares", () => {
     .flatMap((procedures) => Object.values<ProcedureDefinition>(procedures))
     .filter(({ right }) => right !== "authenticated" && !resources.includes(right.resource));
   expect(unknown.map(({ name }) => name)).toEqual([]);
+});
+
+it("lets a file save every kind that does not name the command which makes it", () => {
+  const onlyListed = declared.filter(({ kind }) => fileProcedures(kind).save === undefined);
+  const unexplained = onlyListed.filter(({ kind }) => kind.file?.madeBy === undefined);
+  // Their sections are written by hand.
+  expect(unexplained.map(({ kind }) => kind.kind)).toEqual(["nodes", "time-zone"]);
+});
+
+it("names only commands that exist", () => {
+  const named = declared.flatMap(({ kind }) => kind.file?.madeBy ?? []);
+  expect(named.filter((line) => commandNamed(line.replace("pictl ", "")) === undefined)).toEqual([]);
 });
 
 it("gives no two sections of the home file one key", () => {

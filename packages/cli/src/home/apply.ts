@@ -29,7 +29,6 @@ import { makePlan, type Plan, planText } from "./plan.ts";
 import { Problems } from "./problems.ts";
 import { readHome } from "./read-home.ts";
 import { ruleWarningsText } from "./rule-warnings.ts";
-import type { Section } from "./section.ts";
 import { rules, sections } from "./sections.ts";
 import { count, stepsOf } from "./steps.ts";
 import { suspendedJobsText } from "./suspended-jobs.ts";

@@ -136,6 +136,11 @@ it.each([
   expect(await scene.send("GET", "pin-quotas")).toMatchObject({ items: [{ namespace: "garden" }] });
 });
 
+it("takes a location in any spelling, and refuses a town", async () => {
+  expect((await apply("Location: 52,52 13,41")).printed).toBe("Nothing to change.\n");
+  expect((await apply("location: Berlin")).notes).toContain("line 1: location: must be a latitude");
+});
+
 it("saves a view that shows a device of the same file", async () => {
   const text =
     "views: [{ name: shed, items: [fan] }]\ndevices: [{ name: fan, node: pi-a, kind: switch, virtual: true }]";

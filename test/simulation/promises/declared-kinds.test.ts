@@ -76,7 +76,9 @@ it("lets a file save every kind that does not name the command which makes it", 
 
 it("names only commands that exist", () => {
   const named = declared.flatMap(({ kind }) => kind.file?.madeBy ?? []);
-  expect(named.filter((line) => commandNamed(line.replace("pictl ", "")) === undefined)).toEqual([]);
+  expect(named.filter((line) => commandNamed(line.replaceAll(/^pictl | FILE$/g, "")) === undefined)).toEqual(
+    [],
+  );
 });
 
 it("gives no two sections of the home file one key", () => {

@@ -443,10 +443,9 @@ it.each(["{ type: alert, title: Hello }", "{ type: job, job: report }"])(
 
 it("applies and exports the mesh's location", async () => {
   const { apply, mesh } = createMesh();
-  expect(await apply("location: 52°31'N 13°24'E")).toBe("set the location\n");
+  expect(await apply("location: 52.52, 13.40")).toBe("set the location\n");
   expect(await exportHome(mesh)).toContain('location: "52.52, 13.40"');
-  expect(await apply("Location: 52,52 13,4")).toBe("Nothing to change.\n");
-  await expect(apply("location: Berlin")).rejects.toThrow("location must be a latitude");
+  expect(await apply("location: 1, 2")).toBe("set the location\n");
 });
 
 describe("a home file with a thermostat", () => {

@@ -39,7 +39,6 @@ export async function checkRights(mesh: Caller, plan: Plan, { granted, userName 
     if (!rulesAllow(granted, access) && !missing.has(right)) missing.set(right, change);
   };
   if (plan.timeZone !== undefined) demand("set the time zone", { verb: "update", resource: "mesh" });
-  if (plan.location !== undefined) demand("set the location", { verb: "update", resource: "mesh" });
   for (const section of sections) {
     const { deletions, saves } = plan.of(section);
     for (const spec of deletions)

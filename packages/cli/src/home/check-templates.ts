@@ -15,7 +15,7 @@ import { type RuleRequest, type RuleSpec, ruleWithTimeZone } from "@pi-controlle
 import { matchKey } from "@pi-controller/runtime/yaml";
 import { fieldError, type NodeView } from "@pi-controller/schema";
 import { ENTRY_KINDS, type TemplateSpec } from "@pi-controller/templates/contract";
-import { locationInMesh } from "./location.ts";
+import { locationInMesh } from "./declared.ts";
 import { deletedDevices, type Plan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
 import type { Place, Problems } from "./problems.ts";

@@ -18,8 +18,7 @@ import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-contr
 import { checkPins } from "./check-pins.ts";
 import { checkTemplates } from "./check-templates.ts";
 import { checkViews } from "./check-views.ts";
-import { views } from "./declared.ts";
-import { locationInMesh } from "./location.ts";
+import { locationInMesh, views } from "./declared.ts";
 import { nodes as labelledNodes } from "./nodes.ts";
 import { deletedDevices, type Plan, resultOf } from "./plan.ts";
 import {

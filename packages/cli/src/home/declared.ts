@@ -1,7 +1,8 @@
 // The sections that follow from the declarations of resources.
 import { isDeepStrictEqual } from "node:util";
-import { askPassword, plainText } from "@pi-controller/cli-kit";
+import { askPassword, type Caller, plainText } from "@pi-controller/cli-kit";
 import { kinds } from "@pi-controller/client/kinds";
+import { meshLocation } from "@pi-controller/nodes/contract";
 import type { ResourceKind } from "@pi-controller/procedures/resource";
 import { accessOf, fileProcedures, itemSchemaOf } from "@pi-controller/procedures/resource-file";
 import { type ViewSpec, views as viewsKind } from "@pi-controller/views/contract";
@@ -22,9 +23,21 @@ export interface DeclaredItem<Spec = Fields> extends Item {
 /** Their checks need the devices as they will be after the plan. */
 export const views = sectionOf(viewsKind) as unknown as Section<DeclaredItem<ViewSpec>>;
 
+/** Plans end up in the logs of CI systems, so they leave out the coordinates. */
+export const location: Section<DeclaredItem> = { ...sectionOf(meshLocation), details: () => [] };
+
+/** @returns undefined if the mesh has none, or the user may not see it */
+export async function locationInMesh(mesh: Caller): Promise<string | undefined> {
+  return locationOf((await location.load(mesh))[0]);
+}
+
+export function locationOf(item: DeclaredItem | undefined): string | undefined {
+  return item?.fields["location"] as string | undefined;
+}
+
 /** The sections of all other kinds, in order of their keys. */
 export const declaredSections: readonly Section[] = kinds
-  .filter(({ kind }) => kind !== viewsKind.kind)
+  .filter(({ kind }) => kind !== viewsKind.kind && kind !== meshLocation.kind)
   .map(sectionOf)
   .toSorted((one, other) => one.key.localeCompare(other.key, "en"));
 

@@ -3,7 +3,6 @@ import type { Mesh } from "@pi-controller/cli-kit";
 import { parseTypedYaml, plainValue, yamlText } from "@pi-controller/runtime/yaml";
 import yaml from "yaml";
 import type * as z from "zod";
-import { locationInMesh } from "./location.ts";
 import { patientCaller } from "./patient-caller.ts";
 import { type Item, isSingle, type Section } from "./section.ts";
 import { devices, isSequence, jobs, rules, sections } from "./sections.ts";
@@ -13,7 +12,18 @@ import { homeTokenLimit } from "./token-limit.ts";
 const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 /** These come first, and the other sections after them. */
-const FIRST = ["nodes", "clusters", "flags", "devices", "rules", "templates", "views", "jobs", "apps"];
+const FIRST = [
+  "location",
+  "nodes",
+  "clusters",
+  "flags",
+  "devices",
+  "rules",
+  "templates",
+  "views",
+  "jobs",
+  "apps",
+];
 const EXPORTED: readonly Section[] = [
   ...FIRST.flatMap((key) => sections.filter((section) => section.key === key)),
   ...sections.filter(({ key }) => !FIRST.includes(key)),
@@ -25,8 +35,7 @@ const EXPORTED_IF_EMPTY: readonly Section[] = [devices, rules, jobs];
 export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
   const timeZone = await mesh.timeZone();
-  const location = await locationInMesh(patientCaller(mesh));
-  const home: Record<string, unknown> = { ...(timeZone && { timeZone }), ...(location && { location }) };
+  const home: Record<string, unknown> = { ...(timeZone && { timeZone }) };
   const lists = new Map<string, object[]>();
   for (const section of EXPORTED) {
     const stored = await section.load(patientCaller(mesh));
@@ -39,7 +48,10 @@ export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">
     const written = (item: Item) =>
       withoutDefaults(section, section.write?.(item, nodeNames) ?? withNodeNames(item, nodeNames));
     if (isSingle(section)) {
-      home[section.key] = written(items[0] as Item);
+      const fields = written(items[0] as Item);
+      // As in `location: 52.52, 13.41`.
+      home[section.key] =
+        Object.keys(section.schema.shape).join() === section.key ? Object.values(fields)[0] : fields;
       continue;
     }
     lists.set(section.key, sorted.filter((item) => !isSequence(item)).map(written));

@@ -6,8 +6,7 @@ import { localTimeZone } from "@pi-controller/runtime";
 import type { ViewSpec } from "@pi-controller/views/contract";
 import { shownDevices } from "@pi-controller/views/items";
 import { apps } from "./apps.ts";
-import { type DeclaredItem, views } from "./declared.ts";
-import { locationInMesh } from "./location.ts";
+import { type DeclaredItem, location, locationOf, views } from "./declared.ts";
 import { planApps } from "./plan-apps.ts";
 import { previewed } from "./preview.ts";
 import type { Place, Problems } from "./problems.ts";
@@ -36,7 +35,7 @@ export interface PlanOptions {
 /** Compares a file with the mesh. */
 export async function makePlan(
   mesh: Caller,
-  { listsRules, location, sections: file, timeZone }: HomeFile,
+  { listsRules, sections: file, timeZone }: HomeFile,
   { meshTimeZone, problems, prune }: PlanOptions,
 ): Promise<Plan> {
   const zones = { before: meshTimeZone, after: timeZone ?? meshTimeZone };
@@ -78,7 +77,7 @@ export async function makePlan(
   const changesTimeZone = timeZone !== undefined && timeZone !== meshTimeZone;
   return {
     timeZone: changesTimeZone ? { before: meshTimeZone, after: timeZone } : undefined,
-    location: location === undefined || location === (await locationInMesh(mesh)) ? undefined : location,
+    location: locationOf(of(location).saves[0]?.spec),
     of,
   };
 }
@@ -225,9 +224,7 @@ export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): st
       }),
     ];
   });
-  const { location, timeZone } = plan;
-  // Plans end up in the logs of CI systems, so the coordinates are left out.
-  if (location !== undefined) lines.unshift("set the location");
+  const { timeZone } = plan;
   if (timeZone !== undefined)
     lines.unshift(`set the time zone: ${show(timeZone.before)} -> ${timeZone.after}`);
   return lines.map((line) => `${plainText(line)}\n`).join("");

@@ -40,7 +40,10 @@ export class Problems {
     // A file usually lists all triggers under `when`, and the line tells them apart.
     const hasOrWhen = node.kind === "map" && node.entries.some(({ key }) => matchKey(key, ["orWhen"]));
     const typed = hasOrWhen ? field : field.replace(/^orWhen(\[\d+\])?/, "when");
-    this.add(lineOf(node, field), [label, typed, message].filter((part) => part !== "").join(": "));
+    this.add(
+      lineOf(node, field),
+      [...new Set([label, typed]), message].filter((part) => part !== "").join(": "),
+    );
   }
 
   /**

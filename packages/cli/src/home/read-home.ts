@@ -9,18 +9,11 @@ import {
   type TypedMap,
   type TypedNode,
 } from "@pi-controller/runtime/yaml";
-import {
-  LOCATION_FORM,
-  parseInput,
-  standardTimeZone,
-  TIME_ZONE_FORM,
-  wrongFileKind,
-} from "@pi-controller/schema";
+import { parseInput, standardTimeZone, TIME_ZONE_FORM, wrongFileKind } from "@pi-controller/schema";
 import { type ChannelLookup, withDeviceValues } from "../input/device-values.ts";
 import { type Field, fieldsOfObject } from "../input/fields.ts";
 import { keysOf, readEntries } from "../input/read-file-fields.ts";
 import { type Names, readFields } from "../input/read-value.ts";
-import { locationInFile } from "./location.ts";
 import { plannedDevice } from "./planned-device.ts";
 import { FaultyDependency, type Place, type Problems } from "./problems.ts";
 import { type Item, isSingle, type Section } from "./section.ts";
@@ -42,12 +35,9 @@ export interface HomeFile {
   readonly listsRules: boolean;
   /** The mesh's time zone, if the file sets it. */
   readonly timeZone: string | undefined;
-  /** The mesh's location as `locationText` writes it, if the file sets it. */
-  readonly location: string | undefined;
 }
 
 const TIME_ZONE_KEY = "timeZone";
-const LOCATION_KEY = "location";
 
 interface Readers {
   readonly names: Names;
@@ -70,7 +60,6 @@ export async function readHome(
 ): Promise<HomeFile> {
   const keys = [
     TIME_ZONE_KEY,
-    LOCATION_KEY,
     ...sectionKeys,
     ...new Set(sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema)))),
   ];
@@ -90,7 +79,6 @@ export async function readHome(
   };
   const lists = new Map<Section, readonly TypedNode[]>();
   let timeZone: string | undefined;
-  let location: string | undefined;
   for (const { key, line, value } of root.entries) {
     if (matchKey(key, [TIME_ZONE_KEY])) {
       if (timeZone !== undefined) problems.add(line, `${TIME_ZONE_KEY} appears twice`);
@@ -98,17 +86,11 @@ export async function readHome(
       if (!isTimeZone(timeZone)) problems.add(line, `${TIME_ZONE_KEY} ${TIME_ZONE_FORM}`);
       continue;
     }
-    if (matchKey(key, [LOCATION_KEY])) {
-      if (location !== undefined) problems.add(line, `${LOCATION_KEY} appears twice`);
-      location = locationInFile(value);
-      if (location === undefined) problems.add(line, `${LOCATION_KEY} ${LOCATION_FORM}`);
-      continue;
-    }
     const section = sections.find((each) => each.key === matchKey(key, sectionKeys));
     if (section === undefined) {
       problems.add(
         line,
-        `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, [...sectionKeys, TIME_ZONE_KEY, LOCATION_KEY])}`,
+        `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, [...sectionKeys, TIME_ZONE_KEY])}`,
       );
     } else if (lists.has(section))
       problems.add(line, `${section.key} appears twice; merge the two${isSingle(section) ? "" : " lists"}`);
@@ -130,7 +112,7 @@ export async function readHome(
     if (nodes !== undefined) file.set(section, await readItems(section, nodes, readers, problems));
   }
   problems.throwIfAny();
-  return { sections: file, listsRules, timeZone, location };
+  return { sections: file, listsRules, timeZone };
 }
 
 /** @returns the rest of a sentence about the section, if it has the wrong form */

@@ -4,7 +4,7 @@ import { asBlock, devicesOf, type RuleSpec } from "@pi-controller/rules/contract
 import { Analysis, Year } from "@pi-controller/rules/warnings";
 import { readLocation } from "@pi-controller/schema";
 import yaml from "yaml";
-import { locationInMesh } from "./location.ts";
+import { locationInMesh } from "./declared.ts";
 import { type Plan, resultOf } from "./plan.ts";
 import { devices, rules } from "./sections.ts";
 

@@ -47,7 +47,7 @@ import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { apps } from "./apps.ts";
 import { clusters } from "./clusters.ts";
-import { declaredSections, views } from "./declared.ts";
+import { declaredSections, location, views } from "./declared.ts";
 import { nodes } from "./nodes.ts";
 import type { Item, Section } from "./section.ts";
 import { instancesOf, templates } from "./templates.ts";
@@ -210,13 +210,14 @@ export const jobs: Section<HomeJob> = {
 };
 
 /** Kinds whose sections are not the usual ones: a change of the time zone moves schedules and rules, and a node goes by its name. */
-const OWN_KEYS = ["location", "timeZone", nodes.key];
+const OWN_KEYS = ["timeZone", nodes.key];
 
 /**
  * In the order in which they are saved: rules refer to devices and jobs, templates to labels, and apps and clusters take longest. Users
  * come last, because the change may take away a right of the user who applies the file.
  */
 export const sections: readonly Section[] = [
+  location,
   nodes,
   roles,
   ...declaredSections.filter(({ key }) => !OWN_KEYS.includes(key)),

@@ -1,7 +1,6 @@
 // The calls that carry out a plan, and their order.
 import type { Caller, Environment } from "@pi-controller/cli-kit";
 import { type NewDevice, sidesOf } from "@pi-controller/devices/contract";
-import { setLocation } from "@pi-controller/nodes/contract";
 import { devicesOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { type BlockRole, blockedBy, blockRoleOf } from "./blocks.ts";
 import { changeZone } from "./other-zones.ts";
@@ -37,15 +36,13 @@ export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Ste
         batch: section.batchable?.(request ?? spec, before),
       };
     });
-  const { location, timeZone } = plan;
+  const { timeZone } = plan;
   const settings: Step[] = [];
   if (timeZone !== undefined)
     settings.push({
       description: "set the time zone",
       run: async () => environment.terminal.note(await changeZone(mesh, timeZone)),
     });
-  if (location !== undefined)
-    settings.push({ description: "set the location", run: () => mesh.call(setLocation, { location }) });
   return [...settings, ...deletions, ...saves];
 }
 

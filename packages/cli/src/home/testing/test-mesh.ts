@@ -3,7 +3,7 @@ import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { type BatchedSave, deviceSettingsSchema, saveBatch } from "@pi-controller/devices/contract";
 import { type JobRequest, jobWithTimeZone } from "@pi-controller/jobs/contract";
 import { type RuleRequest, ruleWithTimeZone } from "@pi-controller/rules/contract";
-import { MeshError, type NodeView, type Rule, readLocation } from "@pi-controller/schema";
+import { MeshError, type NodeView, type Rule } from "@pi-controller/schema";
 import * as z from "zod";
 import { type ApplyOptions, applyHome } from "../apply.ts";
 
@@ -31,12 +31,12 @@ export function createMesh(rights?: readonly Rule[]) {
     jobs: new Map<string, Stored>(),
     views: new Map<string, Stored>(),
     flags: new Map<string, Stored>(),
+    location: new Map<string, Stored>(),
   };
   const writes: string[] = [];
   /** The names in each batch. */
   const batches: string[][] = [];
   let timeZone: unknown;
-  let location: unknown = null;
   const views = {
     devices: ({ name, node, state = {}, tripsByDefault, ...fields }: Stored) => ({
       name,
@@ -57,8 +57,6 @@ export function createMesh(rights?: readonly Rule[]) {
   async function call({ name: procedure }: { name: string }, input: Stored): Promise<unknown> {
     if (procedure === saveBatch.name) return runBatch(saveBatch.input.parse(input).saves);
     if (/-items?$/.test(procedure)) return serveItems(procedure, input);
-    if (procedure === "location.set") location = readLocation(String(input["location"]));
-    if (procedure.startsWith("location.")) return { location };
     if (procedure === "time-zone.set") {
       timeZone = input["timeZone"];
       return { inOtherZones: [] };

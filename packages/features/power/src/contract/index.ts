@@ -136,7 +136,7 @@ export const powerProtections = defineResource({
   verbs: ["get", "history", "undo"],
   names: { get: "power.protection" },
   details: { get: { summary: "Show why a node is protected from restarts and shutdowns" } },
-  file: { madeBy: "pictl power protect" },
+  file: { isWritable: true },
   mapNodes: (protection, replace) => ({ ...protection, node: replace(protection.node) }),
 });
 

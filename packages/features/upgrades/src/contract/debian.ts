@@ -229,7 +229,7 @@ export const debianUpdateWindow = defineResource({
     followsZone: z.boolean().optional().describe("Whether it moves with the mesh's time zone"),
   }),
   needsPassword: true,
-  file: { madeBy: "pictl updates debian schedule" },
+  file: { isWritable: true },
   verbs: ["delete", "history", "undo"],
   names: { delete: "debian-updates.unschedule" },
   details: { delete: { description: "An operation that it has started goes on until you cancel it." } },

@@ -1,6 +1,8 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import { ResourceStore } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
+import { isTimeZone } from "@pi-controller/runtime";
+import { fieldError, TIME_ZONE_FORM } from "@pi-controller/schema";
 import type * as z from "zod";
 import { debianUpdateWindow, describeWindow, type UpdateWindow } from "../../contract/debian.ts";
 import { formerWindow, withFormerZone } from "../../migrations/window.ts";
@@ -16,6 +18,10 @@ export interface SignedWindow extends UpdateWindow {
 
 export function createWindows(context: FeatureContext): Windows {
   const windows: Windows = new ResourceStore(context, debianUpdateWindow, {
+    check(window) {
+      if (isTimeZone(window.timeZone)) return window;
+      throw fieldError("Invalid window: timeZone", "timeZone", TIME_ZONE_FORM);
+    },
     // A window lets nodes install packages and restart while nobody is watching.
     isCautious: (window) => window === undefined,
     inReview: "stops",

@@ -31,7 +31,6 @@ const RELEASED = [
   "alert-queue",
   "audit.db",
   "backup-schedule",
-  "backup-targets",
   "backup-trial",
   "boot-epoch",
   "cluster-data",

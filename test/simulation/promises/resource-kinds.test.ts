@@ -30,6 +30,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "time-zone",
     "update-setting",
     "alert-channel",
+    "backup-target",
     "cluster-template",
     "mqtt-connection",
     "node-label",
@@ -47,8 +48,6 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
   "It records an act, and is no setting": [
     "backup-deletion",
-    "backup-target",
-    "backup-target-removal",
     "cluster-removal",
     "former-node",
     "machine-decision",

@@ -1,5 +1,4 @@
-import { hash } from "node:crypto";
-import { type Collection, type CollectionDefinition, canonicalJson } from "@pi-controller/document";
+import type { Collection, CollectionDefinition } from "@pi-controller/document";
 import { type CallContext, requireRevision } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type SignatureProblem } from "@pi-controller/schema";
@@ -25,11 +24,6 @@ const CAUTIOUS_LEAD = 2 * 365 * 86_400_000;
  */
 export function editVersion(latest: number, nowMs: number, isCautious: boolean): number {
   return Math.max(latest + 1, Math.floor(nowMs) + (isCautious ? CAUTIOUS_LEAD : 0));
-}
-
-/** A revision that stays the same when the same settings are saved again. */
-export function revisionOfContent(content: object): string {
-  return hash("sha256", canonicalJson(content)).slice(0, 16);
 }
 
 /** Its schema needs the `lineageField`. */
@@ -72,8 +66,6 @@ export interface VersionedCollectionOptions<Stored extends Versioned> {
   readonly copy: OwnCopy<Stored>;
   /** The SHA-256 that the user signs, in hexadecimal. It must cover the version, and ignore `signature` and `lineage`. */
   readonly digestOf: (record: Omit<Stored, "signature">) => string;
-  /** Picks the fields whose change makes a new revision. By default, those that the digest covers, except the version. */
-  readonly revisedPartOf?: (record: Stored) => object;
   readonly keyOf: (record: Stored) => string;
   readonly rightsOf: (record: Stored) => RequiredRights;
   /** See `SignedRecord.description`. */
@@ -88,8 +80,6 @@ export interface VersionedCollectionOptions<Stored extends Versioned> {
   readonly onReconciled?: () => Promise<void>;
   /** Decides between different records of the same version. By default the greater digest wins. */
   readonly winsTie?: (record: Stored, other: Stored) => boolean;
-  /** Other evidence for a record whose signature is not valid. */
-  readonly isVouchedFor?: (record: Stored) => Promise<boolean>;
   /** Whether the feature obeys the restrictions in a record even while it is `unverified`. */
   readonly restricts?: (record: Stored) => boolean;
 }
@@ -199,11 +189,9 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
 
   /** The revision that a resource has once this record is in effect. It ignores the version, which every save raises. */
   revisionWith(record: Stored): string {
-    const { digestOf, isDeletion, revisedPartOf } = this.#options;
+    const { digestOf, isDeletion } = this.#options;
     if (isDeletion(record)) return "none";
-    return revisedPartOf
-      ? revisionOfContent(revisedPartOf(record))
-      : digestOf({ ...record, version: 0 }).slice(0, 16);
+    return digestOf({ ...record, version: 0 }).slice(0, 16);
   }
 
   /** See the function `requireRevision`. */
@@ -227,9 +215,9 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
 
   /** Whether a record from another node is safe to `keep`. */
   async isAcceptable(record: Stored): Promise<boolean> {
-    const { copy, isVouchedFor, keyOf } = this.#options;
+    const { copy, keyOf } = this.#options;
     if (!this.#isNewer(record, copy.get(keyOf(record)))) return true;
-    return (await this.problemOf(record)) === undefined || ((await isVouchedFor?.(record)) ?? false);
+    return (await this.problemOf(record)) === undefined;
   }
 
   /**

@@ -20,7 +20,12 @@ const policy: Resource<contract.ClockView> = {
 /** Shows where the time comes from, and lets admins choose whether nodes wait for it after a boot. */
 export function ClockPanel() {
   return (
-    <SettingSection resource={policy} title="Date and time" manual="concepts/clocks#after-a-boot">
+    <SettingSection
+      resource={policy}
+      title="Date and time"
+      lead="Schedules and time rules depend on it."
+      manual="concepts/clocks#after-a-boot"
+    >
       {({ afterBoot, source, time }, _output, reload) => (
         <>
           <p>

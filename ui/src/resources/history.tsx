@@ -60,19 +60,37 @@ function changedMeanwhile({ noun }: Kind): MeshError {
   );
 }
 
-/** Goes one step further back each time. @param shown the row as the user sees it */
-export async function undoLast(client: CoreClient, resource: Kind, shown: object): Promise<Revision> {
-  const { items, revision: ifMatch, row } = await readHistory(client, resource, shown);
+/**
+ * Goes one step further back each time.
+ *
+ * @param shown the row as the user sees it
+ * @returns the revision that it went back to; none if that is the state before any edit
+ */
+export async function undoLast(
+  client: CoreClient,
+  resource: Kind,
+  shown: object,
+): Promise<Revision | undefined> {
+  const nothingEarlier = new MeshError("NOT_FOUND", "There is no earlier version");
+  const {
+    items,
+    revision: ifMatch,
+    row,
+  } = await readHistory(client, resource, shown).catch((error: unknown) => {
+    throw error instanceof MeshError && error.code === "NOT_FOUND" ? nothingEarlier : error;
+  });
   const seen = specOf(resource, shown);
   // After an undo, the list may not have been read again yet.
   const isSeen =
     undone.has(items[0]?.revisionId ?? "") || isSame(seen, pick(row ?? shown, Object.keys(seen)));
-  if (!isSeen) throw changedMeanwhile(resource);
+  if (!isSeen && items[0]?.spec !== null) throw changedMeanwhile(resource);
   const target = undoTarget(items, undone);
-  if (target === undefined) throw new MeshError("NOT_FOUND", "There is no earlier version");
-  const key = keyOf(findVerb(resource, "undo"), shown);
-  const made = await goBack(client, resource, { ifMatch, input: { ...key, to: target.revisionId } });
-  undone.set(made.revisionId, target.revisionId);
+  // What cannot be removed, such as a policy, had a value before its first edit.
+  const hasDefault = resource.remove === undefined && items.length === 1;
+  if (target === undefined && !hasDefault) throw nothingEarlier;
+  const input = { ...keyOf(findVerb(resource, "undo"), shown), to: target?.revisionId };
+  const made = await goBack(client, resource, { ifMatch, input });
+  undone.set(made.revisionId, target?.revisionId ?? "default");
   return target;
 }
 

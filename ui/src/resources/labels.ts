@@ -19,6 +19,7 @@ const LABELS: Readonly<Record<string, string>> = {
   powerMilliwatts: "Power, in mW",
   pwm: "PWM",
   "role.rules": "Rights",
+  secretDigest: "Secret",
   spiDevices: "SPI devices",
   topics: "Report",
   url: "URL",

@@ -37,7 +37,9 @@ export function schemaForm(resource: Kind, { draft, field, row }: FormState<obje
     if (choices !== undefined) return <SelectField {...text} choices={Object.entries(choices)} />;
     if (key.includes(name)) return <NameField {...text} schema={schema} />;
     if (type === "json" || isMultiline === true) return <MultilineField {...text} />;
-    return <Field {...text} />;
+    // A phone's keypad for numbers has no minus.
+    const hasKeypad = type === "number" && !schema.safeParse(-1).success;
+    return <Field {...text} inputMode={hasKeypad ? "decimal" : "text"} />;
   };
   return {
     fields: shown.map(control),

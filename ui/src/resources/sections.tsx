@@ -87,10 +87,10 @@ export function ResourceList<Row extends object, Draft extends object>(given: Li
         empty={<p>{given.empty ?? `No ${resource.noun}s yet.`}</p>}
         columns={resource.columns ?? schemaColumns(resource)}
         actions={(row) => (
-          <>
+          <div class="row-buttons">
             {rowActions?.(row, onChange)}
             {controls.of(row)}
-          </>
+          </div>
         )}
       />
       {rows.map((row) => {

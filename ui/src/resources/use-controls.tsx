@@ -43,8 +43,8 @@ export function useControls<Row extends object, Draft extends object>(
   const { lost } = useSession();
   const mayCall = useMayCall();
   const [open, setOpen] = useState<Open<Row> | null>(null);
-  /** `to` is the revision that is in effect again; there is none after a removal. */
-  const [last, setLast] = useState<{ readonly row: Row; readonly to?: Revision } | null>(null);
+  /** `to` is the revision that is in effect again; there is none after a removal, or a return to the default. */
+  const [last, setLast] = useState<{ readonly row: Row; readonly to?: Revision | undefined } | null>(null);
   const undoing = useSubmission();
   const [history, undo] = [findVerb(resource, "history"), findVerb(resource, "undo")];
   const { add, edit, remove } = wordsOf(resource);
@@ -111,14 +111,14 @@ export function useControls<Row extends object, Draft extends object>(
     onChange();
   };
   const dialog = { resource, rows, scope, onDone: () => done(), onClose: () => setOpen(null) };
-  const isGone = last !== null && (last.to?.spec ?? null) === null;
+  const isGone = resource.remove !== undefined && (last?.to?.spec ?? null) === null;
   const rest = (
     <>
       <SubmissionError of={undoing} what="Cannot undo" />
       {last !== null && (
         <p class="notice" role="status">
           {isGone ? "Deleted" : "Restored"} {titleOf(resource, last.row)}
-          {!isGone && " as it was saved"}
+          {!isGone && last.to !== undefined && " as it was saved"}
           {!isGone && <Author {...last.to} />}. {isGone && undoButton(last.row, "inline")}
         </p>
       )}

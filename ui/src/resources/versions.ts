@@ -56,8 +56,8 @@ export interface Difference {
   readonly after: readonly string[];
 }
 
-/** A longer list shows only the lines that differ. */
-const MAX_WHOLE_LINES = 8;
+/** With this many unchanged lines, a list shows only the others. */
+const MAX_SAME_LINES = 8;
 /** A spec has only the digest of a secret, which tells a reader nothing. */
 const DIGEST = /^secrets?$|Hash$|[dD]igest$/;
 
@@ -83,7 +83,7 @@ export function differencesOf(
     }
     const removed = before.filter((line) => !after.includes(line));
     const added = after.filter((line) => !before.includes(line));
-    const isLong = Math.max(before.length, after.length) > MAX_WHOLE_LINES;
+    const isLong = before.length - removed.length >= MAX_SAME_LINES;
     return isLong && removed.length + added.length > 0
       ? { label, before: ["…", ...removed], after: ["…", ...added] }
       : { label, before, after };

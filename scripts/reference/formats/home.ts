@@ -47,6 +47,20 @@ const MEANINGS: Readonly<Record<string, string>> = {
   "Cluster network": "Its address ranges, and how pods reach each other",
   "Cluster nodes node": "The node's name",
   "Cluster nodes role": "By default, the plan chooses it",
+  "Role rules verbs": "What the rule allows, such as `get`; `*` for all verbs",
+  "Role rules resources": "What it applies to, such as `devices`; `*` for all resources",
+  "Role rules namespaces": "Only in these namespaces",
+  "Role rules names": "Only the objects with these names",
+  "Alert channel displayName": "The name that people see",
+  "Alert channel kind": "It follows from the destination, which a file cannot change",
+  "Window for Debian's updates timeZone": "The time zone of `at`",
+  "Version for catching up version": "The version that nodes install by themselves",
+  "MQTT connection url": "The broker's address",
+  "MQTT connection userName": "The user name at the broker",
+  "MQTT connection caCertificate": "The certificate of the broker's authority",
+  "MQTT connection role": "The role whose rights decide what is published and may be operated",
+  "MQTT connection discoveryPrefix": "The prefix of Home Assistant's discovery topics",
+  "MQTT connection baseTopic": "The prefix of the devices' topics",
   mode: "Selects this form",
   device: "The device's name",
   above: "Fire when the reading rises above this",
@@ -100,7 +114,13 @@ export function homeFormat(): FileFormat {
   };
   const fields = [...fieldsBySection].map(([section, own]) => {
     const { key, noun } = section;
-    const item = items[key] ?? object(capitalized(noun), key === "templates" ? own.map(withEntries) : own);
+    const isShared = sections.some((other) => other !== section && other.noun === noun);
+    const item =
+      items[key] ??
+      object(
+        capitalized(isShared ? `${noun} in ${key}` : noun),
+        key === "templates" ? own.map(withEntries) : own,
+      );
     if (!isSingle(section))
       return optional(key, { kind: "list", of: item, takesOne: false }, `The mesh's ${noun}s`);
     const [only, another] = own;

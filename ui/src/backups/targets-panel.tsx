@@ -49,7 +49,7 @@ const BLANK = {
 
 const targets = resourceOf({
   noun: "backup target",
-  contract,
+  contract: contract.backupTargets.procedures,
   create: contract.addBackupTarget,
   remove: contract.removeBackupTarget,
   // The node uploads about 5 MB and reads them back.
@@ -57,6 +57,7 @@ const targets = resourceOf({
   words: { add: "Add a backup target", remove: "Remove" },
   draftOf: (_target?: contract.TargetView) => BLANK,
   titleOf: ({ place }) => place,
+  mayEdit: () => false,
   mayRemove: ({ pending }) => pending === undefined,
   useForm,
   useRemoval: () => ({ input: { allowPending: true }, fields: <p>Existing copies are not deleted.</p> }),

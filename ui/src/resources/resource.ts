@@ -15,7 +15,7 @@ export type Values = Readonly<Record<string, unknown>>;
 export interface Kind<Row extends object = object> {
   /** Such as `flag`. */
   readonly noun: string;
-  /** The exports of the kind's contract, among which the page finds `history` and `undo`. */
+  /** The exports of the kind's contract, or its declaration's `procedures`, among which the page finds `history` and `undo`. */
   readonly contract?: object;
   readonly list?: ProcedureDefinition;
   /** Reads one with its revision. Its path has no fields if the mesh has only one. */
@@ -136,6 +136,8 @@ export function specOf({ save }: Kind, row: object): Values {
 
 /** Finds `undo` below the resource's own path, since released kinds do not name their procedures alike, and `history` beside it. */
 export function findVerb(kind: Kind, verb: "history" | "undo"): ProcedureDefinition | undefined {
+  const { [verb]: given } = (kind.contract ?? {}) as Partial<Record<typeof verb, ProcedureDefinition>>;
+  if (given !== undefined) return given;
   const exported = (Object.values(kind.contract ?? {}) as { readonly procedures?: object }[]).flatMap(
     (each) =>
       (each.procedures === undefined ? [each] : Object.values(each.procedures)) as ProcedureDefinition[],

@@ -8,7 +8,15 @@ import { useSession } from "../session/session-context.ts";
 import { EditDialog, RemovalDialog, wordsOf } from "./dialogs.tsx";
 import { Author } from "./differences.tsx";
 import { BringBackDialog, HistoryDialog, undoLast } from "./history.tsx";
-import { findVerb, isSetting, keyFields, needsPassword, type Resource, titleOf } from "./resource.ts";
+import {
+  findVerb,
+  isSetting,
+  type Kind,
+  keyFields,
+  needsPassword,
+  type Resource,
+  titleOf,
+} from "./resource.ts";
 import { useMayCall } from "./use-revision.tsx";
 import type { Revision } from "./versions.ts";
 
@@ -29,6 +37,12 @@ interface Controls<Row> {
   readonly rest: ComponentChildren;
 }
 
+interface LastChange<Row> {
+  readonly row: Row;
+  /** The revision that is in effect again. There is none after a removal, or a return to the default. */
+  readonly to?: Revision | undefined;
+}
+
 type Open<Row> =
   | { readonly dialog: "edit" | "history"; readonly row?: Row }
   | { readonly dialog: "remove"; readonly row: Row }
@@ -43,8 +57,7 @@ export function useControls<Row extends object, Draft extends object>(
   const { lost } = useSession();
   const mayCall = useMayCall();
   const [open, setOpen] = useState<Open<Row> | null>(null);
-  /** `to` is the revision that is in effect again; there is none after a removal, or a return to the default. */
-  const [last, setLast] = useState<{ readonly row: Row; readonly to?: Revision | undefined } | null>(null);
+  const [last, setLast] = useState<LastChange<Row> | null>(null);
   const undoing = useSubmission();
   const [history, undo] = [findVerb(resource, "history"), findVerb(resource, "undo")];
   const { add, edit, remove } = wordsOf(resource);
@@ -111,17 +124,10 @@ export function useControls<Row extends object, Draft extends object>(
     onChange();
   };
   const dialog = { resource, rows, scope, onDone: () => done(), onClose: () => setOpen(null) };
-  const isGone = resource.remove !== undefined && (last?.to?.spec ?? null) === null;
   const rest = (
     <>
       <SubmissionError of={undoing} what="Cannot undo" />
-      {last !== null && (
-        <p class="notice" role="status">
-          {isGone ? "Deleted" : "Restored"} {titleOf(resource, last.row)}
-          {!isGone && last.to !== undefined && " as it was saved"}
-          {!isGone && <Author {...last.to} />}. {isGone && undoButton(last.row, "inline")}
-        </p>
-      )}
+      {last !== null && <Result resource={resource} last={last} undo={undoButton(last.row, "inline")} />}
       {open?.dialog === "edit" && <EditDialog {...dialog} row={open.row} />}
       {open?.dialog === "remove" && (
         <RemovalDialog {...dialog} row={open.row} onDone={() => done(open.row)} />
@@ -137,4 +143,22 @@ export function useControls<Row extends object, Draft extends object>(
     </>
   );
   return { general, of: buttonsOf, rest };
+}
+
+interface ResultProperties<Row extends object> {
+  readonly resource: Kind<Row>;
+  readonly last: LastChange<Row>;
+  /** The button that takes back a deletion. */
+  readonly undo: ComponentChildren;
+}
+
+function Result<Row extends object>({ last: { row, to }, resource, undo }: ResultProperties<Row>) {
+  const isGone = resource.remove !== undefined && (to?.spec ?? null) === null;
+  return (
+    <p class="notice" role="status">
+      {isGone ? "Deleted" : "Restored"} {titleOf(resource, row)}
+      {!isGone && to !== undefined && " as it was saved"}
+      {!isGone && <Author {...to} />}. {isGone && undo}
+    </p>
+  );
 }

@@ -13,7 +13,7 @@ function historyOf(...values: (string | null)[]): Revision[] {
       spec: value === null ? null : { value },
     }),
   );
-  return revisions.reverse();
+  return revisions.toReversed();
 }
 
 describe("Undo", () => {

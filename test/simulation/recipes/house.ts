@@ -4,10 +4,9 @@ import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { type DeviceValue, setDevice } from "@pi-controller/devices/contract";
 import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { listJobs } from "@pi-controller/jobs/contract";
-import { getLocation } from "@pi-controller/nodes/contract";
 import type { PowerAction } from "@pi-controller/power/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
-import { MINUTE_MS } from "@pi-controller/schema";
+import { locationText, MINUTE_MS } from "@pi-controller/schema";
 import { listTemplates } from "@pi-controller/templates/contract";
 import { vi } from "vitest";
 import type * as z from "zod";
@@ -94,14 +93,17 @@ export class House {
 
   async applyText(text: string, file = "home.yaml"): Promise<void> {
     const nodes = this.mesh.nodes.map(({ id, name }) => ({ id, name, membership: { state: "alive" } }));
-    const answers = new Map<unknown, object>([
-      [getLocation, BERLIN],
-      [listJobs, { items: [] }],
-      [listTemplates, { items: [] }],
+    const answers = new Map<string, object>([
+      [
+        "location.export-items",
+        { items: [{ item: { location: locationText(BERLIN.location) }, revision: "1" }] },
+      ],
+      [listJobs.name, { items: [] }],
+      [listTemplates.name, { items: [] }],
     ]);
     const mesh = {
       call: async (definition: ProcedureDefinition, input: Record<string, unknown>) =>
-        answers.get(definition) ?? this.mesh.begin(definition, input),
+        answers.get(definition.name) ?? this.mesh.begin(definition, input),
       names: {
         id: async (_kind: string, name: string) => this.mesh.node(name).id,
         labels: async () => new Map(nodes.map(({ id, name }) => [id, name])),

@@ -3,6 +3,8 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { type Command, commands } from "@pi-controller/cli/commands";
+import { kinds } from "@pi-controller/client/kinds";
+import { fileProcedures } from "@pi-controller/procedures/resource-file";
 import { type ErrorCode, sessionStatusSchema, statusOfCode } from "@pi-controller/schema";
 import { goodAnswer } from "./answers.ts";
 
@@ -17,7 +19,7 @@ export interface StubNode {
   close(): void;
 }
 
-const routes = commands
+const routes = [...commands, ...kinds.flatMap((kind) => Object.values<Command>(fileProcedures(kind)))]
   .map((procedure) => ({
     procedure,
     parts: `${procedure.http?.method} ${procedure.http?.path}`.split(/\{\w+\}/),
@@ -32,7 +34,10 @@ export async function startStubNode(): Promise<StubNode> {
     const url = new URL(request.url ?? "", stub.url);
     const route = routes.find(({ pattern }) => pattern.test(`${request.method} ${url.pathname}`));
     const reply = stub.reply(route?.procedure, url, request.headers.authorization);
-    request.resume().once("end", () => send(reply, response));
+    // The schema of the route does not say what a kind's items look like, so none can be made up.
+    const hasItems =
+      route?.procedure.name.endsWith(".export-items") && typeof reply === "object" && "answer" in reply;
+    request.resume().once("end", () => send(hasItems ? { answer: { items: [] } } : reply, response));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;

@@ -73,8 +73,7 @@ export function WithVersion<Row extends object>(
   const first = useRef<Version<Row> | null>(null);
   first.current ??= loaded.value;
   // One that has been deleted meanwhile opens as it was listed, and saving adds it again.
-  if (first.current !== null)
-    return <>{children({ ...first.current, row: (first.current.row as Row | undefined) ?? row })}</>;
+  if (first.current !== null) return <>{children({ ...first.current, row: first.current.row ?? row })}</>;
   if (loaded.error === null) return null;
   return (
     <Dialog title="Could not open the form" onClose={onClose}>

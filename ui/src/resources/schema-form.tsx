@@ -62,7 +62,8 @@ export function schemaColumns(resource: Kind): Column<object>[] {
 export function schemaFacts(resource: Kind, row: object) {
   return fieldsIn(resource).map(({ choices, name, placeholder }) => {
     const value = (row as Values)[name] ?? "";
-    const chosen = choices?.[String(value)] ?? (value === "" ? placeholder : undefined);
+    const chosen =
+      (typeof value === "string" ? choices?.[value] : undefined) ?? (value === "" ? placeholder : undefined);
     return [labelOf(name, resource.noun), chosen ?? <FieldValue field={name} of={row} />] as const;
   });
 }

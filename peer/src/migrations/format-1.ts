@@ -34,7 +34,8 @@ export interface MigrateComponents {
 }
 
 interface FeatureMigration {
-  migrate(context: ImportContext & MigrationContext<Manifest>): Promise<void>;
+  /** It gets the context of its own manifest. */
+  migrate(context: never): Promise<void>;
   readonly formerFiles?: readonly FormerFile[];
 }
 
@@ -83,7 +84,8 @@ export async function migrateToFormat1(
   try {
     for (const [manifest, feature] of FEATURES) {
       const own = { paths: statePaths(manifest, directory), state: stateOf(manifest, manifest.vaultSubject) };
-      await feature.migrate({ ...own, logger, openFormer, ownEdits });
+      const context: ImportContext & MigrationContext<Manifest> = { ...own, logger, openFormer, ownEdits };
+      await feature.migrate(context as never);
     }
   } finally {
     await ownEdits.stop();

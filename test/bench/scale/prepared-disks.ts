@@ -2,7 +2,7 @@ import { Documents } from "@pi-controller/document";
 import { type DiskSnapshot, SimulatedStore } from "@pi-controller/document/simulated";
 import { AddressBook } from "@pi-controller/mesh";
 import { EnforcedSettings } from "@pi-controller/pins/testing";
-import { selfRegistration } from "@pi-controller/roster";
+import { NodeDirectory, selfRegistration } from "@pi-controller/roster";
 import { silentLogger } from "@pi-controller/runtime";
 import { Trust, TrustReplicator } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";
@@ -89,6 +89,7 @@ async function register(world: World, machine: SimulatedMachine, trust: Trust): 
       ...common,
       network,
       documents,
+      directory: new NodeDirectory({ ...common, documents }),
       // Its last action is to announce that it has started.
       events: { emit: (type: string) => type === "cluster.node.started" && done.resolve() } as never,
       board: () => simulatedPi(common, machine.boardSeed).detect(),

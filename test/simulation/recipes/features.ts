@@ -4,6 +4,7 @@ import { createHmac } from "node:crypto";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { devicesFeature } from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
+import { withResources } from "@pi-controller/feature/resources";
 import type { PeerParts } from "@pi-controller/feature/testing";
 import { historyFeature } from "@pi-controller/history";
 import { pinsFeature } from "@pi-controller/pins";
@@ -19,6 +20,7 @@ import { createRule, updateRule } from "@pi-controller/rules/contract";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { Alerting } from "../../../packages/features/alerts/src/alerting.ts";
+import { ChannelStore } from "../../../packages/features/alerts/src/channels/channel-store.ts";
 import type { Transport } from "../../../packages/features/alerts/src/queue/transport.ts";
 import { METHODS } from "../../../packages/features/alerts/src/records.ts";
 import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
@@ -66,8 +68,10 @@ export function createFeatures(peer: PeerParts, surroundings: Surroundings) {
     wording: { describeActor, formatValue },
   });
   const context = contextOf(manifests.alerts);
-  const alerting = new Alerting({
+  const channels: ChannelStore = new ChannelStore(context, async (name) => alerting.views.channel(name));
+  const alerting: Alerting = new Alerting({
     ...context,
+    store: channels,
     clock: withSlowTimers(context.clock, alertSlowdown),
     delivery: () => transport,
     devices: devices.directory,
@@ -99,8 +103,8 @@ export function createFeatures(peer: PeerParts, surroundings: Surroundings) {
       send: async (alert) => {
         await alerting.send(alert);
       },
-      raise: (alarm) => alerting.caughtUp().then(() => alerting.raise(alarm)),
-      clear: (key, reason) => alerting.caughtUp().then(() => alerting.clear(key, reason)),
+      raise: (alarm) => alerting.raise(alarm),
+      clear: (key, reason) => alerting.clear(key, reason),
       raisedKeys: async () => alerting.raisedKeys(),
     },
   };
@@ -111,7 +115,8 @@ export function createFeatures(peer: PeerParts, surroundings: Surroundings) {
     jobs: { ...ports.jobs, grantDigestOf: (job) => job },
     isStopping: (id, name) => rules.isStopping(id, name),
   });
-  return { pins, devices, history, alerts: { services: [alerting], alerting }, rules, ruleSignatures, power };
+  const alerts = withResources([channels.resources], { services: [alerting], channels });
+  return { pins, devices, history, alerts, rules, ruleSignatures, power };
 }
 
 function createPower(

@@ -11,6 +11,7 @@ import { listTemplates } from "@pi-controller/templates/contract";
 import { vi } from "vitest";
 import type * as z from "zod";
 import { applyHome } from "../../../packages/cli/src/home/apply.ts";
+import { addChannel } from "../../../packages/features/alerts/src/channels/channel-editor.ts";
 import type { Transport } from "../../../packages/features/alerts/src/queue/transport.ts";
 import { examplesOf } from "../../support/examples.ts";
 import { MemoryBroker } from "../devices/memory-broker.ts";
@@ -81,7 +82,7 @@ export class House {
     const { mesh } = this;
     await this.#finish(mesh.add(...PIS));
     const channel = { name: "phone", kind: "ntfy", url: "https://ntfy.invalid/house" } as const;
-    await this.#finish(mesh.peer("pi-a").features.alerts.alerting.editor.create(channel, mesh.caller()));
+    await this.#finish(addChannel(mesh.peer("pi-a").features.alerts.channels, channel, mesh.caller()));
   }
 
   /** Does what `pictl apply` does with the home files on a recipe's page. */

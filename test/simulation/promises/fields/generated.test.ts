@@ -97,9 +97,9 @@ it("reads each field of a generated command alike as a flag and in a file", asyn
 it.each(sections)("reads each field of $key alike in a home file and in its export", async (section) => {
   const { compare, differences } = comparison();
   for (const { input, label } of sample(casesOf(section.schema), 15)) {
-    const parsed = section.schema.parse(input) as Item;
+    const parsed = section.schema.parse(input) as unknown as Item;
     const { schema }: Section = isSequence(parsed) ? rules : section;
-    const item = schema.parse(input) as Item;
+    const item = schema.parse(input) as unknown as Item;
     const fileWith = (fields: object) => ({ [section.key]: isSingle(section) ? fields : [fields] });
     const texts = Object.entries(fileSpellings).map(
       ([reader, write]) => [reader, write(fileWith(input))] as const,

@@ -7,6 +7,7 @@ import {
   editOf,
   isStanding,
   type SignedJob,
+  signedDigestOf,
   supersedes,
   tryParseJob,
 } from "./model/definition.ts";
@@ -29,7 +30,9 @@ export class LostJobs {
   open(): AcceptedJob[] {
     return this.#edits.open().flatMap(({ id, record }) => {
       const job = tryParseJob(record);
-      return job !== undefined && isStanding(job) && id === digestOf(record.text) ? [job] : [];
+      // A lost revision is never an outline, which could name the digest of any signed text.
+      const isWhole = id === digestOf(record.text) && id === signedDigestOf(record);
+      return job !== undefined && isStanding(job) && isWhole ? [job] : [];
     });
   }
 

@@ -1,6 +1,8 @@
+import { LostEdits } from "@pi-controller/feature/lost-edits";
 import { expect, it } from "vitest";
 import { deleteJob, getJob, pauseJob } from "./contract/index.ts";
-import { parseJob } from "./model/definition.ts";
+import { digestOf, editOf, parseJob } from "./model/definition.ts";
+import { standingJobsCollection } from "./standing-collection.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 const id = "task";
@@ -20,7 +22,7 @@ async function createMesh() {
   return { admin: mesh.caller({ user: "bob" }), forge, list, mesh };
 }
 
-it("lists a job's deletion as valid, so that it is carried over to a new password", async () => {
+it("lists a job's deletion as valid, so that a withdrawal of access keeps it", async () => {
   const { list, mesh } = await createMesh();
   await mesh.call(deleteJob, { id });
   expect(await list()).toMatchObject([
@@ -73,4 +75,29 @@ it("refuses to renew a job over a deletion that this node has missed", async () 
   await expect(stored?.renew(admin)).rejects.toThrow("newer revision");
   await deletion?.renew(admin);
   expect(await list()).toMatchObject([{ description: "Deletion of the job task", problem: undefined }]);
+});
+
+/** Replaces the job, and returns a forgery that names the digest and signature of the first revision. */
+async function borrowSignature(mesh: JobMesh, change: object) {
+  const first = mesh.records.get(id) ?? expect.fail("No record");
+  await mesh.call(pauseJob, { id });
+  const { signed: _signed, ...job } = parseJob(first);
+  return { ...first, text: JSON.stringify({ ...job, ...change }), digest: digestOf(first.text) };
+}
+
+it("does not count an outline as verified because of the digest that it names", async () => {
+  const { list, mesh } = await createMesh();
+  const revision = parseJob(mesh.records.get(id) ?? expect.fail("No record")).revision + 100;
+  await mesh.records.put(id, await borrowSignature(mesh, { revision, state: "deleted" }));
+  expect((await list())[1]).toMatchObject({ description: "Deletion of the job task", wasVerified: false });
+});
+
+it("ignores a lost revision that names the digest of another text", async () => {
+  const { list, mesh } = await createMesh();
+  const record = await borrowSignature(mesh, { submittedBy: "mallory" });
+  const { documents } = mesh.node("pi-a");
+  const lostEdits = new LostEdits({ documents, now: () => mesh.clock.now() }, standingJobsCollection);
+  await mesh.run(lostEdits.add({ ...editOf(parseJob(record)), id: digestOf(record.text), key: id, record }));
+  expect(lostEdits.open()).toHaveLength(1);
+  expect(await list()).toMatchObject([{ key: id }]);
 });

@@ -112,6 +112,8 @@ export class SignedJobs {
       key: `${job.id}/pending`,
       isInEffect: false,
       isObsolete: job.state === "deleted" && (stored === undefined || stored.state === "deleted"),
+      // An outline can name the digest of any text that this node has accepted.
+      ...(signedDigestOf(job.signed) !== digestOf(job.signed.text) && { wasVerified: false }),
       renew: (call) => this.#renewPending(job, call),
       remove: (call) => this.#discard(job, call),
     };

@@ -9,11 +9,12 @@ export function userSignatures(
   { authorize, intents }: Pick<SecurityUseCases, "authorize" | "intents">,
   accepted: Pick<AcceptedSignatures, "add" | "has">,
 ): UserSignatures {
-  const problemOf: UserSignatures["problemOf"] = async ({ digest, rights, signature }) => {
+  const problemOf: UserSignatures["problemOf"] = async ({ authorName, digest, rights, signature }) => {
     const { problem, signer } = await intents.examine(signature, digest);
     if (signer === undefined) return problem;
     if (refusalOf({ refusal: (access) => authorize(signer, access) }, rights) !== undefined)
       return "right-lost";
+    if (authorName !== undefined && authorName !== signer.userName) return "invalid";
     if (problem === undefined) await accepted.add(digest);
     return problem;
   };

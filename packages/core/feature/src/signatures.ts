@@ -11,6 +11,8 @@ export interface Signed {
   /** The SHA-256 of the record's content, in hexadecimal. */
   readonly digest: string;
   readonly rights: RequiredRights;
+  /** Set if the record names its author, who must then be the signer. */
+  readonly authorName?: string | undefined;
 }
 
 /** Verifies users' signatures on records that last for years. Most features use it through a `SignedCollection`. */

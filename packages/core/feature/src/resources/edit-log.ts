@@ -163,8 +163,10 @@ export class EditLog implements Service {
     if (known?.view === trust.view) return known.problem;
     const { digest, signature } = edit;
     const rights = this.#options.rightsOf(edit);
+    // An old record may have been signed again by somebody else.
+    const authorName = isFormer(edit) ? undefined : edit.changedBy;
     const problem = rights
-      ? signatures.problemOf({ digest, rights, signature })
+      ? signatures.problemOf({ authorName, digest, rights, signature })
       : Promise.resolve("invalid" as const);
     this.#checks.set(edit, { view: trust.view, problem });
     return problem;

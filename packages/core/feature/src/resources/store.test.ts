@@ -115,6 +115,15 @@ describeResourceContract("a note", async () => {
   };
 });
 
+it("a node refuses an edit that names another author than its signer", async () => {
+  const { forged, save, settle, textAt } = await start();
+  await save("a", "first");
+  const edit = forged.all()[0] ?? expect.fail("No edit");
+  const change = { changedBy: "ada", content: { name: "memo", text: "second" }, version: edit.version + 1 };
+  await Promise.all([forged.put(forged.altered(edit, change, "bob")), settle()]);
+  expect(textAt("a")).toBe("first");
+});
+
 describe("after a split", () => {
   it("edits of different parts both count", async () => {
     const { conflictsAt, featureAt, heal, mesh, save } = await start();

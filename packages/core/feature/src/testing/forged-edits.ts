@@ -38,6 +38,7 @@ export class ForgedEdits {
   altered({ record, signature }: Edit, changes: Partial<EditText>, user?: string): Edit {
     const text = JSON.stringify({
       ...(JSON.parse(Reflect.get(record, "text") as string) as object),
+      ...(user !== undefined && { changedBy: user }),
       ...changes,
     });
     const altered = { text, signature: user === undefined ? signature : `${user}/${digestOf(text)}` };

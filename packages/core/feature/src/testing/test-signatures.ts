@@ -102,11 +102,12 @@ export class TestSignatures {
     const accepted = new Set<string>();
     return {
       wasAccepted: async (digest) => accepted.has(digest),
-      problemOf: async ({ digest, rights, signature }) => {
+      problemOf: async ({ authorName, digest, rights, signature }) => {
         const problem = this.#problemOf(signature, digest);
         if (problem !== undefined) return problem;
         const signer = this.#kept.get(signature) ?? this.#requester(parse(signature).user);
         if (refusalOf(signer, rights) !== undefined) return "right-lost";
+        if (authorName !== undefined && authorName !== signer.userName) return "invalid";
         accepted.add(digest);
         return undefined;
       },

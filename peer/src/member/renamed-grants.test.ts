@@ -1,6 +1,9 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { type Rule, rulesAllow } from "@pi-controller/schema";
-import { expect, it } from "vitest";
+import type { AuthorityKey } from "@pi-controller/trust";
+import { endGrants } from "@pi-controller/trust/ended-grants";
+import { testMesh } from "@pi-controller/trust/testing";
+import { expect, it, onTestFinished } from "vitest";
 import { type GrantsComponents, renameGrants } from "./renamed-grants.ts";
 
 const ON_PUMP: Rule = { verbs: ["get"], resources: ["*"], names: ["pump", "lamp"] };
@@ -86,4 +89,29 @@ it("changes nothing if a user who is no admin would extend another user's token"
   const { rename, rules } = meshWith([ON_PUMP], [ON_PUMP]);
   await expect(rename("secret")).rejects.toThrow("Only an admin can rename this device");
   expect(rules()).toEqual([ON_PUMP]);
+});
+
+it("lets the rights of a former author follow a device to a new name and back", async () => {
+  const mesh = await testMesh();
+  onTestFinished(() => mesh.dispose());
+  const { authority, trust } = mesh;
+  const resources = ["devices"];
+  const rules = [{ ...ON_PUMP, resources }];
+  const list = { kind: "kept-signatures", id: "a".repeat(16), author: "bob", revoked: false } as const;
+  const expiresAt = new Date(trust.now() + 1_000).toISOString();
+  await trust.publish([trust.sign({ ...list, expiresAt, hashes: [], rules, scope: null }, [authority])]);
+  const withAuthority = (_password: string, _call: unknown, act: (key: AuthorityKey) => unknown) =>
+    act(authority);
+  const components = { resources, security: { withAuthority }, trust } as unknown as GrantsComponents;
+  const call = { requester: { userId: authority.user.user.id } } as CallContext;
+  const allows = (name: string) =>
+    rulesAllow(trust.view.keptSignatures?.[0]?.rules ?? [], { verb: "get", resource: "devices", name });
+  for (const [from, to] of [
+    ["pump", "well"],
+    ["well", "pump"],
+  ] as const) {
+    await renameGrants(components, { from, to }, "secret", call);
+    await endGrants({ trust, nodeKey: mesh.node.key }, resources, from);
+    expect([allows(from), allows(to)]).toEqual([false, true]);
+  }
 });

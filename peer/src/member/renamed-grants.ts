@@ -30,7 +30,8 @@ interface RoleEdit {
 type Undo = () => Promise<void>;
 
 /**
- * Adds the new name to each role and API token that has the old one, as the caller.
+ * Adds the new name to each role and API token that has the old one, as the caller. With an admin's password, it also
+ * adds it to the rights that former authors' records keep.
  *
  * @returns a function that puts them back as they were, and never rejects
  * @throws MeshError INVALID_ARGUMENT if one has to follow, and there is no password; PERMISSION_DENIED for another user's token,
@@ -59,6 +60,8 @@ export async function renameGrants(
     const grants = draftRenamedGrants(trust, resources, renaming);
     if (grants.length > 0)
       steps.push(await extendTokens(components, grants, requirePassword(password, "an API token"), call));
+    if (password !== undefined && isAdmin(components, call))
+      steps.push(await extendKeptRights(components, renaming, password, call));
   } catch (error) {
     await undo();
     throw error;
@@ -100,15 +103,16 @@ async function saveRole(
 
 /** As for a revocation, users sign for their own tokens, and the authority for those of others. */
 async function extendTokens(
-  { security, trust }: GrantsComponents,
+  components: GrantsComponents,
   grants: readonly RenamedGrantDraft[],
   password: string,
   call: CallContext,
 ): Promise<Undo> {
+  const { security, trust } = components;
   const { userId } = call.requester;
   if (grants.every(({ user }) => user === userId))
     return publishRenamedGrants(trust, grants, await security.unlockUser(password, call));
-  if (userId === null || trust.view.users.get(userId)?.roles.includes("admin") !== true)
+  if (!isAdmin(components, call))
     throw new MeshError(
       "PERMISSION_DENIED",
       "Only an admin can rename this device, because another user's API token names it",
@@ -116,14 +120,42 @@ async function extendTokens(
   return security.withAuthority(password, call, (key) => publishRenamedGrants(trust, grants, key));
 }
 
-function roleEdits({ resources, trust }: GrantsComponents, { from, to }: Renaming): RoleEdit[] {
+/** A list keeps its time, because a theft ends those that were issued before it. */
+async function extendKeptRights(
+  { resources, security, trust }: GrantsComponents,
+  renaming: Renaming,
+  password: string,
+  call: CallContext,
+): Promise<Undo> {
+  const edits = (trust.view.keptSignatures ?? []).flatMap((before) => {
+    // Only its author can sign a list without rules.
+    if (before.rules === null) return [];
+    const rules = renamed(before.rules, resources, renaming);
+    const after = { ...before, rules, scope: before.scope && renamed(before.scope, resources, renaming) };
+    return isDeepStrictEqual(after, before) ? [] : [{ after, before }];
+  });
+  if (edits.length === 0) return async () => {};
+  return security.withAuthority(password, call, async (key) => {
+    const restored = edits.map(({ before }) => trust.sign({ ...before, version: before.version + 2 }, [key]));
+    await trust.publish(
+      edits.map(({ after }) => trust.sign({ ...after, version: after.version + 1 }, [key])),
+    );
+    return () => trust.publish(restored);
+  });
+}
+
+function isAdmin({ trust }: GrantsComponents, { requester: { userId } }: CallContext): boolean {
+  return userId !== null && trust.view.users.get(userId)?.roles.includes("admin") === true;
+}
+
+function roleEdits({ resources, trust }: GrantsComponents, renaming: Renaming): RoleEdit[] {
   return [...trust.view.roles.values()]
-    .map(({ name, rules }) => ({
-      name,
-      before: [...rules],
-      after: rules.flatMap((rule) => withNewName(rule, coveredBy(rule, resources, from), to, rules)),
-    }))
+    .map(({ name, rules }) => ({ name, before: [...rules], after: renamed(rules, resources, renaming) }))
     .filter(({ after, before }) => !isDeepStrictEqual(after, before));
+}
+
+function renamed(rules: readonly Rule[], resources: readonly Resource[], { from, to }: Renaming): Rule[] {
+  return rules.flatMap((rule) => withNewName(rule, coveredBy(rule, resources, from), to, rules));
 }
 
 function namesDevice(rules: readonly Rule[], resources: readonly Resource[], name: string): boolean {

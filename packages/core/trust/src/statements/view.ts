@@ -224,11 +224,10 @@ function indexed<S, Field extends keyof S>(
 /** A statement whose rules can name objects. */
 export type Grant = StatementOf<"api-token" | "kept-signatures" | "role">;
 
-/** Identifies a token, a list, or one version of a role, so that an admin can grant a name again by saving the role. */
+/** Identifies a token, or one version of a role or list, so that a later version can grant a name again. */
 export function grantKeyOf(grant: Grant): string {
-  return grant.kind === "role"
-    ? `role/${grant.name}/${grant.version}/${grant.issuedAt}`
-    : `${grant.kind}/${grant.id}`;
+  if (grant.kind === "role") return `role/${grant.name}/${grant.version}/${grant.issuedAt}`;
+  return grant.kind === "api-token" ? `api-token/${grant.id}` : `${grant.kind}/${grant.id}/${grant.version}`;
 }
 
 function listsInEffect(

@@ -110,7 +110,7 @@ export const removeUser = procedure({
   announcement: null,
   description:
     "Removing an admin needs more than half of the nodes. Without them, the request fails after it has disabled the user and " +
-    "removed their admin role; repeat it later.",
+    "removed their admin role; repeat it later. With `stolen`, it also accepts the id of a user who has been removed.",
   input: removal.extend(user),
   output: z.null(),
   returns: "The user is removed",

@@ -136,6 +136,13 @@ describe("a kept signature", () => {
     expect(await allows(byToken, READ)).toBe(false);
   });
 
+  it("ends if its removed author is reported as stolen afterwards", async () => {
+    const { ada, allows, bySession, id, intents, users } = await setUp();
+    await users.remove(id, { password }, { ...ada, stolen: false });
+    await users.remove(id, { password }, { ...ada, stolen: true });
+    expect([await allows(bySession), intents.recall(bySession).isUserStolen]).toEqual([false, true]);
+  });
+
   it("gives no right to a new object with the name of a deleted one", async () => {
     const { allows, bySession, change, mesh, trust } = await setUp();
     await change({ disabled: true });

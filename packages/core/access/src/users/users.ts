@@ -47,7 +47,7 @@ import {
 } from "./user-rules.ts";
 
 export interface UsersComponents {
-  readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now">;
+  readonly trust: Pick<Trust, "view" | "sign" | "publish" | "nextVersion" | "now" | "statement">;
   readonly keyring: Pick<Keyring, "unlockAuthority">;
   readonly hasher: Hasher;
   readonly validSignatures: ValidSignatures;
@@ -157,12 +157,17 @@ export class Users {
   }
 
   /**
+   * Also reports a user as stolen who was removed in good order.
+   *
    * @throws MeshError as `change`; also FAILED_PRECONDITION if an admin could only be demoted and disabled, because no majority
    *   answered or another admin made a conflicting change
    */
   remove(id: string, { password }: Confirmation, acting: Acting): Promise<void> {
     const { trust, keyring } = this.#components;
     return this.#inTurn(acting, async () => {
+      const former = trust.statement(`user/${id}`)?.statement;
+      if (acting.stolen === true && former?.kind === "user" && former.deleted)
+        return this.#reportStolen(former, password, acting);
       requireRevision(this.revisionOf(id), `The user ${this.#require(id).name}`, acting);
       requireAdmin(trust.view, removed(this.#require(id)));
       const user = await withOwnAuthority(keyring, acting, password, async (authority) => {
@@ -237,6 +242,15 @@ export class Users {
     const demoted = await this.#restate(user, newPassword, authority);
     const confirmed = await this.#confirmDemotion(demoted, authority, (current) => current);
     return typeof confirmed === "string" ? demoted : confirmed;
+  }
+
+  async #reportStolen(former: User, password: string, acting: Acting): Promise<void> {
+    await withOwnAuthority(this.#components.keyring, acting, password, async (authority) => {
+      if (former.stolen === true) return;
+      await keepSignatures(this.#components, { users: [former.id], stolen: true }, authority);
+      await this.#restate(this.#withTheft(former, former, acting), undefined, authority);
+      this.#tell(former, "reported as stolen", acting);
+    });
   }
 
   async #removeAdmin(id: string, authority: AuthorityKey, acting: Acting): Promise<User> {

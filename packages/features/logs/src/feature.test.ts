@@ -7,6 +7,7 @@ import { expect, it } from "vitest";
 import * as z from "zod";
 import { disableForwarding, getForwarding, logForwarding, setForwarding } from "./contract/index.ts";
 import { type LogsContext, logsFeature } from "./feature.ts";
+import { checkpointFormat } from "./forwarding/checkpoint.ts";
 import { inspectForwarder } from "./forwarding/records.ts";
 import { manifest } from "./manifest.ts";
 
@@ -55,6 +56,25 @@ it("lists the decisions of 0.4.0 that the winner has not replaced as conflicts",
   }
   await mesh.clock.advance(1_000);
   expect(await mesh.peer("b").features.logs.conflicts?.()).toMatchObject([{ lost: { content: to("lost") } }]);
+});
+
+it("ignores a decision of 0.4.0 that is older than one which the node had applied, until a user saves it again", async () => {
+  const mesh = await startMesh();
+  const stateOfB = async () => (await mesh.call(inspectForwarder, { node: mesh.node("b").id })).state;
+  const checkpoint = mesh.peer("b").contextOf(manifest).state.open("checkpoint", checkpointFormat);
+  await mesh.run(checkpoint.set({ revision: 8 }));
+  await mesh.restart("b");
+  const record = {
+    revision: 7,
+    settings: to("nas"),
+    signature: `ada/${hash("sha256", signedText(7, "nas"))}`,
+  };
+  await mesh.run(mesh.node("a").documents.mesh.collection(decisions).put("7", record));
+  await mesh.clock.advance(1_000);
+  expect(await stateOfB()).toBe("off");
+
+  await mesh.call(setForwarding, to("nas"), { at: "b" });
+  expect(await mesh.call(getForwarding, {}, { at: "b" })).toEqual({ settings: to("nas") });
 });
 
 it("reports settings that it cannot verify", async () => {

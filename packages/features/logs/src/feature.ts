@@ -15,17 +15,19 @@ import {
 } from "./contract/index.ts";
 import { idleStatus, inspectForwarder } from "./forwarding/records.ts";
 import { toStoredSettings } from "./forwarding/typed-settings.ts";
-import { formerForwarding } from "./migrations/index.ts";
+import { formerForwarding, isDecisionBelow } from "./migrations/index.ts";
 import type { LogComponents } from "./read-log.ts";
 
 export type LogsContext = JournalContext & LogComponents & ResourceContext;
 
 /** Reads the logs of nodes, and forwards them to a syslog server. */
 export function logsFeature(context: LogsContext): Feature {
+  let minRevision = 0;
   const store: ResourceStore<ForwardingSettings, unknown> = new ResourceStore(context, logForwarding, {
     check: toStoredSettings,
     // Turning it off withdraws the server's access to the logs.
     isCautious: (settings) => settings === undefined,
+    isGone: ({ id }): boolean => isDecisionBelow(store.latestOf(id), minRevision),
     showSetting: () => ({ settings: store.find()?.spec ?? null }),
     describe: (settings) => `Log forwarding to ${settings.host}, port ${syslogPort(settings)}`,
     backup: { description: "Log forwarding to a syslog server" },
@@ -37,7 +39,14 @@ export function logsFeature(context: LogsContext): Feature {
 
   function load(): Promise<JournalComponents> {
     loading ??= import("./components.ts").then(async ({ createComponents }) => {
-      const components = createComponents(context, store);
+      const components = createComponents(context, {
+        find: () => store.find(),
+        isContested: () => store.isContested(),
+        observe: (listener) => store.observe(listener),
+        ignoreBelow(revision) {
+          minRevision = revision;
+        },
+      });
       await components.service.start(new AbortController().signal);
       loaded = components;
       return components;

@@ -3,6 +3,8 @@ import * as z from "zod";
 import { isCursor } from "../journal/cursor.ts";
 
 const checkpointSchema = z.object({
+  /** The latest decision that this node had applied up to 0.4.0. */
+  revision: z.int().optional(),
   /** The last record that was forwarded. */
   cursor: z.string().refine(isCursor).optional(),
 });

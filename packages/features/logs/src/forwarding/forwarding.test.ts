@@ -29,6 +29,7 @@ function setUp() {
       settings: {
         find: () => (spec === null ? undefined : { spec }),
         isContested: () => false,
+        ignoreBelow() {},
         observe(listener) {
           listeners.add(listener);
           return () => void listeners.delete(listener);

@@ -19,6 +19,8 @@ export interface SettingsSource {
   find(): { readonly spec: ForwardingSettings } | undefined;
   isContested(): boolean;
   observe(listener: () => void): Unsubscribe;
+  /** Hides the decisions of 0.4.0 below this revision, which only a member can have put back. */
+  ignoreBelow(revision: number): void;
 }
 
 export interface ForwardingComponents extends ForwarderComponents {
@@ -59,7 +61,9 @@ export class Forwarding implements Service {
 
   async start(): Promise<void> {
     const { caughtUp, checkpoint, settings } = this.#components;
-    this.#cursor = (await checkpoint.read())?.cursor;
+    const saved = await checkpoint.read();
+    this.#cursor = saved?.cursor;
+    settings.ignoreBelow(saved?.revision ?? 0);
     const reconcile = () => this.#reconciler.trigger();
     this.#subscriptions.add(settings.observe(reconcile));
     reconcile();
@@ -126,9 +130,10 @@ export class Forwarding implements Service {
     const { checkpoint, logger } = this.#components;
     this.#isCheckpointDue = false;
     const cursor = this.#forwarder?.cursor ?? this.#cursor;
-    if ((await checkpoint.read())?.cursor === cursor) return;
+    const saved = await checkpoint.read();
+    if (saved?.cursor === cursor) return;
     await checkpoint
-      .set({ cursor })
+      .set({ ...saved, cursor })
       .catch((error: unknown) => logger.warn({ error }, "Could not save the log forwarding position"));
   }
 }

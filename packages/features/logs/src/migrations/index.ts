@@ -33,3 +33,11 @@ export const formerForwarding: Formerly = {
   sources: [decisions],
   backup: (saved) => ({ resources: [saved] }),
 };
+
+/** The document may lack the decision that ended forwarding, so a node goes by the last revision that it had applied. */
+export function isDecisionBelow(
+  edit: { readonly record: object; readonly version: number } | undefined,
+  revision: number,
+): boolean {
+  return edit !== undefined && "former" in edit.record && edit.version < revision;
+}

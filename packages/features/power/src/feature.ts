@@ -5,6 +5,7 @@ import { type CallContext, implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
+  getProtection,
   listPower,
   type NodePower,
   type NodeSelection,
@@ -119,6 +120,12 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       implement(planPower, (input, call) => plan(input.action, input, call)),
       implement(restartNodes, start("restart")),
       implement(shutDownNodes, start("shutdown")),
+      implement(getProtection, ({ node }, { tell }) => {
+        const reason = protectedNodes(protections).get(node);
+        if (reason === undefined) throw new MeshError("NOT_FOUND", `${nodes.nameOf(node)} is not protected`);
+        tell?.({ revision: protections.revisionOf(node) });
+        return { node, reason };
+      }),
       implement(protectNode, ({ node, reason }, call) =>
         protections.save({ node: roster.get(node).value.id, reason }, call),
       ),

@@ -3,7 +3,14 @@ import { TestMesh } from "@pi-controller/feature/testing";
 import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
-import { listPower, planPower, powerProtections, protectNode, unprotectNode } from "./contract/index.ts";
+import {
+  getProtection,
+  listPower,
+  planPower,
+  powerProtections,
+  protectNode,
+  unprotectNode,
+} from "./contract/index.ts";
 import { powerFeature } from "./feature.ts";
 import { manifest } from "./manifest.ts";
 import type { PowerPorts } from "./ports.ts";
@@ -93,6 +100,7 @@ describe("a protection", () => {
 
     const plan = await mesh.call(planPower, shutDownAll);
     expect(plan.skipped).toMatchObject([{ name: "boiler", reason: "protected (heating)" }]);
+    expect(await mesh.call(getProtection, { node })).toEqual({ node, reason: "heating" });
   });
 
   it("can be lifted through another node", async () => {

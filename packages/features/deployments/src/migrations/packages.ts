@@ -1,5 +1,4 @@
 import type { Formerly } from "@pi-controller/feature/resources";
-import { withUnsignedDeletions } from "@pi-controller/feature/resources/migrations";
 import { signedTexts } from "./signed-texts.ts";
 
 const source = signedTexts("packages", ({ name, version, ...definition }) => ({
@@ -8,6 +7,4 @@ const source = signedTexts("packages", ({ name, version, ...definition }) => ({
   content: { id: name, version, definition },
 }));
 
-export const formerPackages: Formerly = {
-  sources: withUnsignedDeletions(source, (key) => key.replace("@", "/")),
-};
+export const formerPackages: Formerly = { sources: [source], endedWithRecord: true };

@@ -180,7 +180,7 @@ function partOf(labelKey: string): string {
   return `labels/${labelKey}`;
 }
 
-/** The revision that the caller has sent, or waits for, is not the node's. */
+/** The revision that the caller has sent, or waits for, is that of another resource. */
 export function asStep({ ifMatch: _ifMatch, tell: _tell, ...call }: CallContext): CallContext {
   return call;
 }

@@ -7,6 +7,7 @@ import { isTimeZone, type Unsubscribe } from "@pi-controller/runtime";
 import { fieldError, standardTimeZone, TIME_ZONE_FORM } from "@pi-controller/schema";
 import { meshTimeZone, setTimeZone, type ZonedItem } from "./contract/index.ts";
 import { formerTimeZone } from "./migrations/time-zone.ts";
+import { asStep } from "./naming.ts";
 
 const NO_TIME_ZONE: Problem = {
   key: "time zone",
@@ -62,9 +63,8 @@ export function timeZoneFeature(
     formerly: formerTimeZone,
   });
 
-  /** They have revisions of their own. */
-  async function moveSchedules(to: string, { ifMatch: _ifMatch, tell: _tell, ...call }: CallContext) {
-    for (const feature of features()) await feature.followTimeZone?.(to, call);
+  async function moveSchedules(to: string, call: CallContext): Promise<void> {
+    for (const feature of features()) await feature.followTimeZone?.(to, asStep(call));
   }
 
   const set = implement(setTimeZone, async (spec, call) => {

@@ -37,7 +37,7 @@ export class MeshVersion {
     const { store } = this;
     await store.log.adopt();
     const stored = (await store.isUnderReview()) ? undefined : store.find();
-    const edit = stored && store.log.headsOf({ id: stored.id, part: "" })[0];
+    const edit = stored && store.latestOf(stored.id);
     return stored && edit && { version: stored.spec.version, schedule: JSON.stringify(edit.record) };
   }
 

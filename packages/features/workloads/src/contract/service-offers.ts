@@ -22,7 +22,6 @@ const offerIdentity = z.strictObject({
   service: serviceNameSchema.describe("The Service's name"),
   to: clusterSchema.describe("The cluster whose pods will call it"),
 });
-export type OfferIdentity = z.infer<typeof offerIdentity>;
 
 export const offerRequestSchema = offerIdentity.extend({
   toNamespace: dnsLabelSchema.optional().describe("Its namespace in that cluster (default: the same)"),

@@ -72,10 +72,10 @@ export class OfferStore {
 
   /** The version of each offer and withdrawal by key, unaffected by those that arrive later. */
   versions(): ReadonlyMap<string, OfferVersion> {
-    const { log } = this.resources;
+    const { resources } = this;
     const mesh = this.#components.trust.view.meshId;
     return new Map(
-      log.ids().map((id) => [id, { mesh, version: log.headsOf({ id, part: "" })[0]?.version ?? 0 }]),
+      resources.log.ids().map((id) => [id, { mesh, version: resources.latestOf(id)?.version ?? 0 }]),
     );
   }
 

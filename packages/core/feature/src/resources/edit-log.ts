@@ -176,7 +176,7 @@ export class EditLog implements Service {
   async adopt(): Promise<void> {
     const unverified: Edit[] = [];
     for (const edit of this.#newEdits()) {
-      const isValid = (await this.problemOf(edit)) === undefined || (await edit.isVouchedFor?.()) === true;
+      const isValid = (await this.problemOf(edit)) === undefined;
       if (isValid && edit.version <= this.#context.now() + MAX_LEAD_MS) this.#accept(edit);
       else unverified.push(edit);
     }

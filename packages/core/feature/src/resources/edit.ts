@@ -48,8 +48,6 @@ export interface Edit extends Omit<EditText, "kind" | "lineage" | "node" | "pare
   readonly parent?: string | null | undefined;
   /** Set for an old record, of which the signer needed other rights than today's. */
   readonly rights?: RequiredRights | undefined;
-  /** Set for an old record that has other evidence than a user's signature. */
-  readonly isVouchedFor?: (() => Promise<boolean>) | undefined;
 }
 
 /** Port: reads the records that one collection had before this store. See `migrations.ts`. */

@@ -54,13 +54,15 @@ export class Receipts {
     return [...this.#unconfirmedMs.values()].some((sinceMs) => this.#isRecent(sinceMs));
   }
 
-  /** Replaces this node's receipts. @param texts by digest */
+  /** Replaces this node's receipts, and repairs those that a member has changed. @param texts by digest */
   async publish(texts: ReadonlyMap<string, string>): Promise<void> {
     const { documents, nodes } = this.#context;
     const own = documents.own.collection(this.#collection);
-    for (const [digest, text] of texts)
-      if (own.get(digest) === undefined)
+    for (const [digest, text] of texts) {
+      const receipt = own.get(digest);
+      if (receipt?.digest !== digest || !this.#proves(receipt, nodes.self, text))
         await own.put(digest, { digest, length: text.length, proof: proofOf(text, nodes.self) });
+    }
     for (const { digest } of own.all()) if (!texts.has(digest)) await own.delete(digest);
   }
 

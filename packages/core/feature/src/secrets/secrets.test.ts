@@ -145,6 +145,29 @@ it("ignores copied receipts", async () => {
   expect([holders(), at("a").holdersOf(digest).length]).toEqual(["abc", 3]);
 });
 
+it.each(["changed", "deleted"])("publishes a receipt again that a member has %s", async (how) => {
+  const { add, mesh, wait } = await start("ab");
+  await add();
+  await wait();
+  const own = mesh.node("a").documents.own.collection(receipts);
+  const receipt = own.get(digest) ?? expect.unreachable();
+  await (how === "deleted" ? own.delete(digest) : own.put(digest, { ...receipt, proof: digest }));
+  await wait();
+  expect(own.get(digest)).toEqual(receipt);
+});
+
+it("does not count a node as a holder while it cannot read its file", async () => {
+  const { add, at, mesh, wait } = await start("ab");
+  await add();
+  await wait();
+  const path = join(mesh.node("a").directory, "keys");
+  renameSync(path, `${path}.away`);
+  mkdirSync(path);
+  await mesh.restart("a");
+  await wait();
+  expect(at("b").holdersOf(digest)).toEqual([mesh.node("b").id]);
+});
+
 it("hands a secret to another node only for a reason that the feature accepts", async () => {
   const { add, at, mesh } = await start("ab");
   await add({ copies: 1 });

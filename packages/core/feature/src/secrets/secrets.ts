@@ -266,16 +266,19 @@ export class Secrets implements Service {
 
   async #reconcile(): Promise<void> {
     const { nodes } = this.#context;
+    const { file, placementOf } = this.#options;
+    // Otherwise the other holders would leave its duties to this node, such as sending alerts.
+    if (file.isUnreadable) await this.#receipts.publish(new Map());
     await this.#prepare();
     // The record of a secret may be among the changes that this node has missed.
-    for (const [digest] of this.#isCaughtUp ? this.all() : [])
-      if (!this.#unnamed.has(digest) && this.#options.placementOf(this.#candidate(digest)) === undefined)
+    for (const [digest, secret] of this.#isCaughtUp ? this.all() : [])
+      if (!this.#unnamed.has(digest) && placementOf({ digest, ...secret, isHeld: true }) === undefined)
         await this.erase(digest);
     const placed = this.#placed();
     await this.#receipts.publish(new Map(placed.map(({ digest, text }) => [digest, text])));
-    const others = placed.length === 0 ? [] : nodes.all().filter((node) => node !== nodes.self);
-    this.#receipts.watch(others, () => this.#reconciler.trigger());
-    this.#watchOutages(others);
+    const watched = placed.length === 0 ? [] : nodes.all();
+    this.#receipts.watch(watched, () => this.#reconciler.trigger());
+    this.#watchOutages(watched.filter((node) => node !== nodes.self));
     for (const secret of placed) {
       const alive = this.holdersOf(secret.digest).filter((node) => nodes.isAlive(node));
       const before = alive.slice(0, Math.max(alive.indexOf(nodes.self), 0));

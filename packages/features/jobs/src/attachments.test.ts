@@ -281,6 +281,12 @@ describe("the secrets of a schedule or service", () => {
     await grow();
     expect(mesh.readers(binding.digest)).toEqual([sampleNodeId(0)]);
   });
+
+  it("stay in backups although another job names their digest", async () => {
+    const { binding, mesh } = await submitAmong(1);
+    mesh.standing.unshift({ binding, audience: { kind: "lock", name: "jobs/other" } });
+    expect(await mesh.run(mesh.at(0).secrets.held())).toMatchObject([{ digest: binding.digest }]);
+  });
 });
 
 describe("the shares of 0.4.0", () => {

@@ -273,10 +273,13 @@ export class JobSecrets implements Service {
   /** Only the secrets of schedules and services are passed on. `#sweep` erases the others. */
   #placementOf({ digest, isHeld, note }: Candidate): Placement | "kept" | undefined {
     const { matches, nodes } = this.#components;
-    const { audience } = this.#standing.find(({ binding }) => binding.digest === digest) ?? {};
     // Digests are public, so another job could name these secrets with nodes of its own choice.
-    if (audience === undefined || !isDeepStrictEqual(audience, termsSchema.safeParse(note).data?.audience))
-      return isHeld ? "kept" : undefined;
+    const audience = this.#standing.find(
+      (job) =>
+        job.binding.digest === digest &&
+        isDeepStrictEqual(job.audience, termsSchema.safeParse(note).data?.audience),
+    )?.audience;
+    if (audience === undefined) return isHeld ? "kept" : undefined;
     if (audience.kind === "nodes") return { recipients: audience.nodes, copies: 0 };
     return { isUsedHere: audience.kind === "selector" && matches(audience.selector, nodes.self) };
   }

@@ -11,7 +11,12 @@ const id = "01JAAAAAAAAAAAAAAAAAAAAAAA";
 const secret = { salt: "5a17", destination: { kind: "ntfy", url: "https://ntfy.example.org/old" } };
 const secretDigest = hash("sha256", canonicalJson(secret));
 
-/** Adds the channel `old` as an old release wrote it. @param changes what is not signed */
+/**
+ * Adds the channel `old` as an old release wrote it.
+ *
+ * @param changes what is not signed
+ * @returns the channel on a node that joins afterwards
+ */
 async function oldChannel(topics: Topic[], changes: object = {}) {
   const mesh = await meshWithChannel("ab");
   const fields = {
@@ -35,8 +40,10 @@ async function oldChannel(topics: Topic[], changes: object = {}) {
     Promise.resolve(mesh.pi("a").store.resources.secret?.secrets.keep({ text: canonicalJson(secret) })),
   );
   await mesh.minutes(1);
+  await mesh.add("c");
+  await mesh.minutes(1);
   const found = mesh
-    .pi("b")
+    .pi("c")
     .store.all()
     .find(({ record }) => record.name === "old");
   return found && { ...found.record, destination: found.destination };

@@ -88,6 +88,8 @@ export interface SecretOptions<Spec> {
   readonly file: StateMap<KeptSecret>;
   /** By default, any three nodes hold it. */
   placementOf?(spec: Spec): Placement;
+  /** Set if other fields say where the secret is sent. It is then kept only between specs for which this holds. */
+  isSameLogin?(one: Spec, other: Spec): boolean;
   /** Places a secret that no edit names, which is erased otherwise. */
   placementOfOthers?(secret: Candidate): Placement | "kept" | undefined;
   /** What a trial restore saves in its place, if a plain word will not do. */

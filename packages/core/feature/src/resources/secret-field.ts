@@ -70,12 +70,12 @@ export class SecretField<Spec extends object> {
    * @throws MeshError INVALID_ARGUMENT if the kind requires the field; FAILED_PRECONDITION if an earlier secret is out of reach
    */
   seal(id: string, before: Spec | undefined, spec: Spec): Spec {
-    const present = secretDigestOf(before) ?? null;
+    const present = this.#digestFor(spec, before);
     const value: unknown = Reflect.get(spec, this.#field);
     const given = secretDigestOf(spec);
     const withDigest = (secretDigest: string | null): Spec => ({ ...this.conceal(spec), secretDigest });
     if (value !== undefined && value !== null) {
-      if (before !== undefined && this.#isValueOf(before, value)) return withDigest(present);
+      if (before && present !== null && this.#isValueOf(before, value)) return withDigest(present);
       const text = JSON.stringify([newSalt(), value, this.#subjectOf(id)]);
       const sealed = withDigest(digestOfSecret(text));
       this.#unsaved.set(sealed, text);
@@ -84,7 +84,7 @@ export class SecretField<Spec extends object> {
     const digest = value === null ? null : given === undefined ? present : given;
     if (digest === null && this.#isRequired())
       throw fieldError(`Invalid ${this.#store.kind.noun}: ${this.#field}`, this.#field, "is required");
-    if (digest !== null && digest !== present) this.#requireEarlier(id, digest);
+    if (digest !== null && digest !== present) this.#requireEarlier(id, digest, spec);
     return withDigest(digest);
   }
 
@@ -115,7 +115,7 @@ export class SecretField<Spec extends object> {
     current: Spec | undefined,
     copies: readonly OpenedSecret[] | undefined,
   ): { readonly spec: Spec; readonly isMissing: boolean } | undefined {
-    const [digest, present = null] = [secretDigestOf(saved), secretDigestOf(current)];
+    const [digest, present] = [secretDigestOf(saved), this.#digestFor(saved, current)];
     const bare = this.conceal(saved);
     const unchanged = { spec: { ...bare, secretDigest: present }, isMissing: false };
     if (digest && digest === present && this.holdersOf(saved).length > 0) return unchanged;
@@ -123,7 +123,7 @@ export class SecretField<Spec extends object> {
     if (value === undefined && !digest) return { ...unchanged, spec: { ...bare, secretDigest: null } };
     if (value === undefined)
       return present === null && this.#isRequired() ? undefined : { ...unchanged, isMissing: true };
-    if (current !== undefined && this.#isValueOf(current, value)) return unchanged;
+    if (current && present !== null && this.#isValueOf(current, value)) return unchanged;
     return { spec: { ...bare, [this.#field]: value }, isMissing: false };
   }
 
@@ -137,6 +137,12 @@ export class SecretField<Spec extends object> {
     return undefined;
   }
 
+  /** The digest of a stored spec's secret, if `spec` may take it over. Otherwise an editor could have it sent to a server of their own. */
+  #digestFor(spec: Spec, stored: Spec | undefined): string | null {
+    const isSame = stored !== undefined && this.#options.isSameLogin?.(stored, spec) !== false;
+    return isSame ? (secretDigestOf(stored) ?? null) : null;
+  }
+
   /** An unchanged secret keeps its salt, so that saving it again changes nothing. */
   #isValueOf(stored: Spec, value: unknown): boolean {
     return isDeepStrictEqual(Reflect.get(this.reveal(stored), this.#field), parseJson(JSON.stringify(value)));
@@ -147,9 +153,11 @@ export class SecretField<Spec extends object> {
   }
 
   /** The present holders erase their secret, so the resource would be left without any. */
-  #requireEarlier(id: string, digest: string): void {
+  #requireEarlier(id: string, digest: string, spec: Spec): void {
     const { context, kind, log } = this.#store;
-    const isKept = log.headsOf({ id, part: MAIN }).some(({ content }) => secretDigestOf(content) === digest);
+    const isKept = log
+      .headsOf({ id, part: MAIN })
+      .some((head) => this.#digestFor(spec, this.#store.specWith(head)) === digest);
     if (isKept && this.secrets.holdersOf(digest).some((node) => context.nodes.isAlive(node))) return;
     throw new MeshError(
       "FAILED_PRECONDITION",

@@ -10,6 +10,7 @@ import {
   type MqttSettings,
 } from "../contract/index.ts";
 import type { AcceptedConnection, BrokerAccess } from "./connection-store.ts";
+import { isSameLogin } from "./same-login.ts";
 
 export interface ChangeContext {
   readonly meshName: string;
@@ -67,13 +68,6 @@ function mergeSettings(before: MqttSettings | undefined, change: MqttChange, mes
     discoveryPrefix: change.discoveryPrefix ?? before?.discoveryPrefix ?? DEFAULT_DISCOVERY_PREFIX,
     baseTopic: change.baseTopic ?? before?.baseTopic ?? defaultBaseTopic(meshName),
   };
-}
-
-/** Otherwise somebody who may change the connection could have the stored password sent to a server of their own. */
-export function isSameLogin(one: MqttSettings, other: MqttSettings): boolean {
-  return (
-    one.url === other.url && one.userName === other.userName && one.caCertificate === other.caCertificate
-  );
 }
 
 /** TLS would silently ignore a damaged certificate. */

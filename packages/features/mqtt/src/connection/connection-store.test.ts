@@ -3,7 +3,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { withResources } from "@pi-controller/feature/resources";
 import { signRecord } from "@pi-controller/feature/signing";
 import { stateMap } from "@pi-controller/feature/state";
-import { applyAll, restoreRequest, TestMesh } from "@pi-controller/feature/testing";
+import { applyAll, heldBy, restoreRequest, savedBy, TestMesh } from "@pi-controller/feature/testing";
 import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
@@ -58,6 +58,28 @@ describe("the MQTT connection", () => {
     await save("a", spec);
     await save("b", { ...settings, url: "mqtt://thief" });
     expect(read("a")).toMatchObject({ password: undefined, lacksPassword: false });
+  });
+
+  it("refuses a spec that pairs the digest of its password with another broker", async () => {
+    const { mesh, save } = await start();
+    await save("a", spec);
+    const stored = mesh.peer("a").features.mqtt.store.require().spec;
+    await expect(save("a", { ...stored, url: "mqtt://thief" })).rejects.toThrow("another secret");
+  });
+
+  it("gets its password back from a backup after the broker has moved", async () => {
+    const { mesh, read, save } = await start();
+    await save("a", spec);
+    const [part = expect.unreachable()] = mesh.peer("a").features.mqtt.backupParts ?? [];
+    const [saved, secrets] = [await savedBy(part), await heldBy(part)];
+    await save("a", { ...spec, url: "mqtt://moved" });
+    const request = restoreRequest(
+      { calls: mesh.peer("a").dispatcher, context: mesh.caller() },
+      {},
+      { secrets },
+    );
+    await mesh.run(applyAll((await part.compare?.(saved, request))?.differences));
+    expect(read("a")).toMatchObject({ settings, password: "hunter2" });
   });
 
   it.each(["mqtt", "devices", "device-controls"])("cannot be set without rights on %s", async (denied) => {

@@ -4,6 +4,7 @@ import { type MqttSettings, type MqttSpec, mqttConnection, mqttSettingsSchema } 
 import { formerConnection } from "../migrations/index.ts";
 import type { MqttComponents } from "../ports.ts";
 import { hasRole, rightsOnAllDevices } from "./role-requester.ts";
+import { isSameLogin } from "./same-login.ts";
 
 /** The settings and password for connecting to the broker. */
 export interface BrokerAccess {
@@ -24,11 +25,10 @@ export function connectionStore(
 ): ConnectionStore {
   const { nodes, state, trust } = components;
   return new ResourceStore<MqttSpec, unknown>(components, mqttConnection, {
-    async check(spec, before) {
-      const { checkSettings, isSameLogin } = await import("./apply-change.ts");
+    async check(spec) {
+      const { checkSettings } = await import("./apply-change.ts");
       checkSettings(spec, (role) => hasRole(trust.view, role));
-      const isLeftOut = spec.brokerPassword === undefined && secretDigestOf(spec) === undefined;
-      return isLeftOut && before && !isSameLogin(before, spec) ? { ...spec, brokerPassword: null } : spec;
+      return spec;
     },
     rightsOf: (_name, spec) =>
       spec === undefined
@@ -40,6 +40,7 @@ export function connectionStore(
       context: components,
       file: state.open("password", secretsFormat),
       placementOf: () => ({ recipients: nodes.all() }),
+      isSameLogin,
     },
     backup: { description: "The connection to the MQTT broker" },
     formerly: formerConnection,

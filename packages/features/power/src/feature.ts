@@ -126,9 +126,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
         tell?.({ revision: protections.revisionOf(node) });
         return { node, reason };
       }),
-      implement(protectNode, ({ node, reason }, call) =>
-        protections.save({ node: roster.get(node).value.id, reason }, call),
-      ),
+      implement(protectNode, (protection, call) => protections.save(protection, call)),
       implement(unprotectNode, ({ node }, call) => protections.edit(node, () => undefined, call)),
       implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],

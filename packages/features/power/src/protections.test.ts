@@ -1,6 +1,7 @@
 import { successorsAmong } from "@pi-controller/feature/backup";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
+import { fileProcedures } from "@pi-controller/procedures/resource-file";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import {
@@ -101,6 +102,14 @@ describe("a protection", () => {
     const plan = await mesh.call(planPower, shutDownAll);
     expect(plan.skipped).toMatchObject([{ name: "boiler", reason: "protected (heating)" }]);
     expect(await mesh.call(getProtection, { node })).toEqual({ node, reason: "heating" });
+  });
+
+  it("is refused in a home file if the mesh has no such node", async () => {
+    const mesh = await startMesh("a");
+    const item = { node: `12D3KooW${"b".repeat(44)}` };
+    const request = { ...item, item, revision: "none" };
+    const { save } = fileProcedures(powerProtections);
+    await expect(save && mesh.call(save, request)).rejects.toMatchObject({ code: "NOT_FOUND" });
   });
 
   it("can be lifted through another node", async () => {

@@ -1,3 +1,4 @@
+import type { FeatureContext } from "@pi-controller/feature";
 import { isBeingReplaced } from "@pi-controller/feature/backup";
 import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import type { NodeId } from "@pi-controller/schema";
@@ -8,9 +9,10 @@ import { formerProtections } from "./migrations/index.ts";
 /** The nodes that users have protected from restarts and shutdowns. */
 export type Protections = ResourceStore<z.output<typeof powerProtections.spec>>;
 
-export function createProtections(context: ResourceContext): Protections {
-  const { nodes } = context;
+export function createProtections(context: ResourceContext & Pick<FeatureContext, "roster">): Protections {
+  const { nodes, roster } = context;
   const store: Protections = new ResourceStore(context, powerProtections, {
+    check: (protection) => ({ ...protection, node: roster.get(protection.node).value.id }),
     isCautious: (protection) => protection !== undefined,
     inReview: "restricts",
     displayNameOf: (node) => nodes.nameOf(node),

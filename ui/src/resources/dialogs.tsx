@@ -66,9 +66,10 @@ export function WithVersion<Row extends object>(
 ) {
   const { children, onClose, resource, row, scope } = given;
   const known = { ...scope, ...row };
-  const mayGet = useMayCall()(resource.get, known);
+  // Without a row there is nothing to fall back on, so the node's refusal is shown.
+  const isRead = useMayCall()(resource.get, known) || row === undefined;
   const loaded = useLoaded((client, call) =>
-    readLatest(client, mayGet ? resource : { noun: resource.noun }, known, call),
+    readLatest(client, isRead ? resource : { noun: resource.noun }, known, call),
   );
   const first = useRef<Version<Row> | null>(null);
   first.current ??= loaded.value;
@@ -99,7 +100,9 @@ function EditForm<Row extends object, Draft extends object>(given: EditPropertie
   const parts =
     resource.useForm?.(form) ?? schemaForm(resource, form as unknown as FormState<object, Values>);
   const { add, edit } = wordsOf(resource);
-  const title = row === undefined ? add : isSetting(resource) ? edit : `${edit} ${titleOf(resource, row)}`;
+  // A setting may be read although it is not set.
+  const isAdded = row === undefined || given.row === undefined;
+  const title = isAdded ? add : isSetting(resource) ? edit : `${edit} ${titleOf(resource, row)}`;
   return (
     <ChangeDialog
       {...given}

@@ -23,6 +23,7 @@ import {
   needsPassword,
   pick,
   readLatest,
+  revisionForUndo,
   specOf,
 } from "./resource.ts";
 import { useMayCall } from "./use-revision.tsx";
@@ -36,7 +37,7 @@ async function readHistory(client: CoreClient, resource: Kind, known: object) {
   const history = findVerb(resource, "history") as ProcedureDefinition;
   const latest = await readLatest(client, resource, known);
   const { items } = (await client.call(history, keyOf(history, known))) as { items: Revision[] };
-  return { ...latest, items };
+  return { row: latest.row, revision: revisionForUndo(resource, latest), items };
 }
 
 async function goBack(

@@ -169,6 +169,11 @@ export interface Version<Row> {
 
 export const MISSING: Version<never> = { row: undefined, revision: "none" };
 
+/** The node compares an undo with the stored revision, which a tag that is computed from the response never equals. */
+export function revisionForUndo({ get }: Kind, { revision }: Version<object>): string | undefined {
+  return get?.http?.revisedPart === undefined ? revision : undefined;
+}
+
 /** @param known has the fields of the key. `output` is the whole response, with what is not `within` */
 export async function readLatest<Row extends object>(
   client: CoreClient,

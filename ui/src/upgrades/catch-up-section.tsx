@@ -21,6 +21,10 @@ const catchingUp: Resource<object> = {
       </p>
     ),
   }),
+  useRemoval: () => ({
+    busyText: "Stopping…",
+    fields: <p>Older nodes then keep their version. Those that are already installing finish.</p>,
+  }),
 };
 
 interface Properties {

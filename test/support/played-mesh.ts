@@ -40,6 +40,7 @@ import { REAL_CONTROL_PLANE } from "./kubernetes-tools.ts";
 import { memoryDocument } from "./memory-documents.ts";
 import type { Cleanup } from "./peer-process.ts";
 import { PlayedBackups } from "./played-backups.ts";
+import { boardOf } from "./played-board.ts";
 import { type Answer, PlayedOperations } from "./played-operations.ts";
 // Preloaded: a lazy import takes real time, during which the hurried clock would run ahead.
 import "../../packages/features/clusters/src/change-clusters.ts";
@@ -53,8 +54,6 @@ import "../../packages/features/clusters/src/steps/check-machine.ts";
 import "../../packages/features/clusters/src/templates/template-store.ts";
 import "../../packages/features/clusters/src/upkeep/follow-mesh.ts";
 import "../../packages/features/clusters/src/upkeep/removed-nodes.ts";
-
-const GIBIBYTE = 2 ** 30;
 
 export interface PlayedMachine {
   readonly node: NodeId;
@@ -476,26 +475,5 @@ function releasesOf(files: ReadonlyMap<string, K3sFiles>): K3sReleases {
     },
     has: () => false,
     provide,
-  };
-}
-
-function boardOf(name: string, special: Partial<Board>): Board {
-  return {
-    model: "Raspberry Pi 5 Model B Rev 1.0",
-    family: "pi-5",
-    revision: "d04170",
-    architecture: process.arch,
-    cpuCores: 4,
-    memoryBytes: 8 * GIBIBYTE,
-    gpioChips: [{ name: "gpiochip0", label: "pinctrl-rp1", lines: 54 }],
-    i2cBuses: [1],
-    spiDevices: ["0.0"],
-    pwmChips: [],
-    storage: [{ name: "mmcblk0", type: "sd-card", bytes: 64 * GIBIBYTE, root: true }],
-    operatingSystem: "Debian GNU/Linux 13 (trixie)",
-    kernel: "6.12.47+rpt-rpi-2712",
-    hostname: name,
-    simulated: true,
-    ...special,
   };
 }

@@ -101,7 +101,8 @@ function camelCase(name: string): string {
 }
 
 type ValuesOf<Contract> = Contract extends unknown ? Contract[keyof Contract] : never;
-type Export = ValuesOf<ValuesOf<typeof contracts>>;
+type Contracts = typeof contracts;
+type Export = { [Name in keyof Contracts]: ValuesOf<Contracts[Name]> }[keyof Contracts];
 type Derived = ValuesOf<
   Extract<Export, { readonly nameOf: unknown; readonly procedures: object }>["procedures"]
 >;

@@ -63,7 +63,8 @@ it("does not confirm a file that no user has signed", async () => {
     );
   await forger.put(...forged);
   await mesh.clock.advance(1_000);
-  expect((await at("b").views()).map(({ confirmed, version }) => [version, confirmed]).sort()).toEqual([
+  const views = (await at("b").views()).toSorted((one, other) => one.version.localeCompare(other.version));
+  expect(views.map(({ confirmed, version }) => [version, confirmed])).toEqual([
     ["1", true],
     ["2", false],
   ]);

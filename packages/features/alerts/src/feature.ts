@@ -33,7 +33,9 @@ export function alertsFeature(context: AlertsContext, ports: AlertsPorts): Alert
   };
   const loader = backgroundService("alert channels", async (subscriptions) => {
     const starter = new Reconciler(context, {
-      pass: async () => void (await alerting.loadIfUsed()),
+      async pass() {
+        await alerting.loadIfUsed();
+      },
       failureMessage: "Could not start alerts",
     });
     subscriptions.add(

@@ -32,11 +32,11 @@ async function start() {
   return {
     mesh,
     scheduleAt,
-    async set(at: string, wanted: BackupSchedule, user = "ada") {
+    set: async (at: string, wanted: BackupSchedule, user = "ada") => {
       await mesh.call(scheduleBackups, wanted, { at, user });
       await settle();
     },
-    async join(name: string) {
+    join: async (name: string) => {
       const sync = Promise.withResolvers<void>();
       synced = sync.promise;
       await mesh.add(name);

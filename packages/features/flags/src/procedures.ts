@@ -90,7 +90,7 @@ export function writeProcedures({ nodeOf, store }: FlagProceduresComponents): Im
 
   return [
     withDryRun(
-      implement(contract.setFlag, ({ force: _, name, ...update }, call) =>
+      implement(contract.setFlag, ({ name, ...update }, call) =>
         change(name, call, (before) => withUpdate(before, update)),
       ),
     ),

@@ -4,7 +4,9 @@ import type { PlainKind } from "./plain-kind.ts";
 
 export const plainKinds: readonly PlainKind[] = Object.values<PlainKind>({ ...contract });
 
-export function manifestOf(kinds: readonly PlainKind[]): Pick<Manifest, "name" | "resources"> {
+export function manifestOf(
+  kinds: readonly PlainKind[],
+): Pick<Manifest, "resources"> & { readonly name: "kinds" } {
   return { name: "kinds", resources: Object.fromEntries(kinds.map(({ kind, roles }) => [kind, roles])) };
 }
 

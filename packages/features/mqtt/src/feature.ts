@@ -60,9 +60,12 @@ export function mqttFeature(components: MqttComponents): MqttFeature {
       }),
       withDryRun(implement(setMqtt, async (change, call) => (await service.load()).set(change, call))),
       withDryRun(
-        implement(deleteMqtt, (_, call) =>
-          store.edit("mqtt", () => void (store.isContested() || store.require()), call),
-        ),
+        implement(deleteMqtt, (_, call) => {
+          const remove = (): undefined => {
+            if (!store.isContested()) store.require();
+          };
+          return store.edit("mqtt", remove, call);
+        }),
       ),
       implement(getBridgeStatus, async () => (await ifUsed())?.status() ?? idleStatus("off")),
     ],

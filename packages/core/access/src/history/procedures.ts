@@ -136,8 +136,9 @@ async function entriesOf({ entries, title }: Subject): Promise<[Entry, ...Entry[
   return [latest, ...earlier];
 }
 
-function shown({ isCreation: _, ...entry }: Entry, state: "current" | "replaced") {
-  return { ...entry, state };
+function shown(entry: Entry, state: "current" | "replaced") {
+  const { isCreation: _, ...fields } = entry;
+  return { ...fields, state };
 }
 
 function refusal(message: string): MeshError {

@@ -46,7 +46,7 @@ async function setUp() {
       users.change(id, { ...change, password }, by),
     changePassword: () => logins.sessions.changePassword({ password, newPassword }, bob),
     /** Whether a node that has never seen the signature grants it this right. */
-    async allows(signature: string, access: Access = LAMP): Promise<boolean> {
+    allows: async (signature: string, access: Access = LAMP): Promise<boolean> => {
       const { problem, signer } = await intents.examine(signature, digest);
       return problem === undefined && rulesAllow(signer.rules, access);
     },

@@ -139,7 +139,7 @@ it("a replaced edit that was put back leaves the document with the next change",
   expect(
     forged
       .all()
-      .map(({ content }) => content?.["text"])
+      .map(({ content }) => content?.["text"] as string)
       .sort(),
   ).toEqual(["three", "two"]);
 });

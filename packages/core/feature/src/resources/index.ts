@@ -4,4 +4,4 @@ export { historyOf, type Revision, undo } from "./history.ts";
 export { EditDatabase, type OwnEdits } from "./own-edits.ts";
 export { type SecretField, secretDigestOf } from "./secret-field.ts";
 export { ResourceStore, type Update } from "./store.ts";
-export { withResources } from "./with-resources.ts";
+export { type AnyStore, withResources } from "./with-resources.ts";

@@ -50,7 +50,7 @@ async function start() {
     keyAt: (node: string, which = name) =>
       at(node).store.secret?.reveal(at(node).store.require(which).spec).key,
     cardOf: (node: string) => JSON.stringify(at(node).store.secret?.secrets.all()).match(/hunter-\d/g),
-    async compare(saved: unknown, secrets: Awaited<ReturnType<typeof heldBy>>) {
+    compare: async (saved: unknown, secrets: Awaited<ReturnType<typeof heldBy>>) => {
       const request = restoreRequest(
         { calls: mesh.peer("a").dispatcher, context: mesh.caller() },
         {},

@@ -1,12 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
 import type { CallContext } from "@pi-controller/procedures";
+import type { ResourceKind } from "@pi-controller/procedures/resource";
 import { fieldError, MeshError, type NodeId, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import { type OpenedSecret, type PartSecrets, PLACEHOLDER } from "../escrow.ts";
 import { type Candidate, digestOfSecret, newSalt, type Placement, Secrets } from "../secrets/index.ts";
-import type { Saved, SecretOptions } from "./behaviour.ts";
+import type { Behaviour, ResourceContext, Saved, SecretOptions } from "./behaviour.ts";
 import { type Edit, MAIN } from "./edit.ts";
-import type { ResourceStore } from "./store.ts";
+import type { EditLog } from "./edit-log.ts";
+
+/** What a secret field uses of its kind's `ResourceStore`. */
+interface Store<Spec extends object> {
+  readonly context: Pick<ResourceContext, "nodes">;
+  readonly kind: ResourceKind<Spec>;
+  readonly behaviour: Pick<Behaviour<Spec>, "formerly">;
+  readonly log: EditLog;
+  observe(listener: () => void): unknown;
+  idOf(name: string): string | undefined;
+  subjectOf(name: string): string;
+  specWith(edit: Edit): Spec | undefined;
+}
 
 interface Opened {
   readonly value: unknown;
@@ -22,14 +35,14 @@ export function secretDigestOf(spec: object | null | undefined): string | null |
 /** The secret field of one kind. Its edits have only the digest, and the value is kept by `Secrets`. */
 export class SecretField<Spec extends object> {
   readonly secrets: Secrets;
-  readonly #store: ResourceStore<Spec, unknown>;
+  readonly #store: Store<Spec>;
   readonly #options: SecretOptions<Spec>;
   readonly #field: string;
   readonly #schema: z.ZodType;
   /** The texts of new secrets, by the specs that name them. */
   readonly #unsaved = new WeakMap<Spec, string>();
 
-  constructor(store: ResourceStore<Spec, unknown>, options: SecretOptions<Spec>) {
+  constructor(store: Store<Spec>, options: SecretOptions<Spec>) {
     const { kind, secret = "", spec } = store.kind;
     this.#store = store;
     this.#options = options;

@@ -41,11 +41,11 @@ async function start() {
     mesh,
     collection,
     save: (text: string, password = TEST_PASSWORD) => mesh.call(procedures.set, { text, password }),
-    async read() {
+    read: async () => {
       await mesh.clock.advance(1_000);
       return (await mesh.call(procedures.get, {}, { at: "b" })).text;
     },
-    putOld(text: string) {
+    putOld: (text: string) => {
       const signature = `ada/${hash("sha256", canonicalJson({ kind: "the motto", text }))}`;
       return mesh.run(collection("motto").put("mesh", { text, signature }));
     },

@@ -115,8 +115,10 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** @throws MeshError NOT_FOUND, unless the kind has no key; as `edit` */
   delete(name: string, call: CallContext): Promise<void> {
-    const mayBeMissing = () => this.kind.key.length === 0 || this.isContested(name);
-    return this.edit(name, () => void (mayBeMissing() || this.require(name)), call);
+    const remove = (): undefined => {
+      if (this.kind.key.length > 0 && !this.isContested(name)) this.require(name);
+    };
+    return this.edit(name, remove, call);
   }
 
   /**
@@ -395,9 +397,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     const spec = this.#format.join(this.#overInitial(id, winningContents(parts)));
     const [main, latest] = [parts.get(MAIN)?.[0] ?? unedited, this.latestOf(id) ?? unedited];
     if (spec === undefined || main === undefined || latest === undefined) return undefined;
-    const digests = [
-      ...new Set([main.digest, ...[...parts.values()].map(([winner]) => winner?.digest)]),
-    ].sort();
+    const winners = [...parts.values()].flatMap(([winner]) => winner?.digest ?? []);
+    const digests = [...new Set([main.digest, ...winners])].sort();
     const revisionId = (digests.length === 1 ? main.digest : hash("sha256", digests.join())).slice(0, 16);
     const { changedAt, changedBy, revision } = latest;
     return {

@@ -7,7 +7,7 @@ import { fileImplementations } from "./file-items.ts";
 import { historyOf, historyProcedure, undo } from "./history.ts";
 import { confirmed } from "./password.ts";
 import { conflictsOf, signedRecordsOf } from "./review.ts";
-import type { ResourceStore } from "./store.ts";
+import { ResourceStore } from "./store.ts";
 
 /** A store of any kind. Its spec's type is known only to its feature. */
 export type AnyStore = ResourceStore<object, unknown>;
@@ -17,7 +17,7 @@ export function withResources<Own extends object>(
   kinds: readonly { readonly log: AnyStore["log"] }[],
   own: Feature & Own,
 ): Own & Feature & { readonly resources: readonly AnyStore[] } {
-  const stores = kinds as readonly AnyStore[];
+  const stores = kinds.map(asAnyStore);
   const backups = stores.flatMap((store) => {
     const { backup = {} } = store.behaviour;
     return backup === false ? [] : backupOf(store, backup);
@@ -43,6 +43,12 @@ export function withResources<Own extends object>(
     ],
     conflicts: async () => [...stores.flatMap(conflictsOf), ...((await own.conflicts?.()) ?? [])],
   };
+}
+
+/** The parameter of `withResources` cannot name the class, because the stores in one list differ in their specs' types. */
+function asAnyStore(store: object): AnyStore {
+  if (store instanceof ResourceStore) return store;
+  throw new TypeError("withResources takes instances of ResourceStore");
 }
 
 function standardProcedures(store: AnyStore): Implementation[] {

@@ -18,7 +18,7 @@ const digest = digestOfSecret(text);
 const receipts = receiptsCollection("keys");
 const HOUR_MS = 3_600_000;
 
-async function start(names: string) {
+async function start(...names: string[]) {
   /** Stands for the signed record, which the nodes in `unaware` lack. */
   const record: { placement?: Placement | undefined; unaware: string } = { unaware: "" };
   const mesh = new TestMesh({
@@ -58,13 +58,13 @@ it("has no timer and no record on a node without secrets", async () => {
 });
 
 it("has a secret on three nodes once it is added", async () => {
-  const { add, holders } = await start("abcde");
+  const { add, holders } = await start("a", "b", "c", "d", "e");
   await add();
   expect(holders()).toHaveLength(3);
 });
 
 it("gives a secret to a recipient that was off", async () => {
-  const { add, holders, mesh, wait } = await start("abc");
+  const { add, holders, mesh, wait } = await start("a", "b", "c");
   mesh.crash("c");
   await add({ recipients: [mesh.node("c").id], copies: 0 });
   expect(holders()).toBe("a");
@@ -74,15 +74,15 @@ it("gives a secret to a recipient that was off", async () => {
 });
 
 it("moves no secret to a node that joins", async () => {
-  const { add, holders, mesh, wait } = await start("abc");
+  const { add, holders, mesh, wait } = await start("a", "b", "c");
   await add();
-  await mesh.add(..."defg");
+  await mesh.add("d", "e", "f", "g");
   await wait();
   expect(holders()).toBe("abc");
 });
 
 it("replaces a holder that has left the mesh", async () => {
-  const { add, holders, mesh, wait } = await start("abc");
+  const { add, holders, mesh, wait } = await start("a", "b", "c");
   await add();
   await mesh.add("d");
   await mesh.remove("a");
@@ -91,7 +91,7 @@ it("replaces a holder that has left the mesh", async () => {
 });
 
 it("has a fourth holder only while one has been down for six hours", async () => {
-  const { add, holders, mesh, wait } = await start("abcde");
+  const { add, holders, mesh, wait } = await start("a", "b", "c", "d", "e");
   await add();
   mesh.crash("a");
   await wait(5 * HOUR_MS);
@@ -104,7 +104,7 @@ it("has a fourth holder only while one has been down for six hours", async () =>
 });
 
 it("stores an offered secret only once a record names it", async () => {
-  const { add, holders, record, wait } = await start("ab");
+  const { add, holders, record, wait } = await start("a", "b");
   record.unaware = "b";
   await add();
   await wait();
@@ -133,9 +133,9 @@ it("erases a new secret whose record could not be saved", async () => {
 });
 
 it("ignores copied receipts", async () => {
-  const { add, at, holders, mesh, wait } = await start("abc");
+  const { add, at, holders, mesh, wait } = await start("a", "b", "c");
   await add();
-  await mesh.add(..."xyz");
+  await mesh.add("x", "y", "z");
   const receipt = mesh.node("a").documents.own.collection(receipts).get(digest) ?? expect.unreachable();
   for (const name of "xyz") {
     await mesh.run(at(name).stop());
@@ -146,7 +146,7 @@ it("ignores copied receipts", async () => {
 });
 
 it.each(["changed", "deleted"])("publishes a receipt again that a member has %s", async (how) => {
-  const { add, mesh, wait } = await start("ab");
+  const { add, mesh, wait } = await start("a", "b");
   await add();
   await wait();
   const own = mesh.node("a").documents.own.collection(receipts);
@@ -157,7 +157,7 @@ it.each(["changed", "deleted"])("publishes a receipt again that a member has %s"
 });
 
 it("does not count a node as a holder while it cannot read its file", async () => {
-  const { add, at, mesh, wait } = await start("ab");
+  const { add, at, mesh, wait } = await start("a", "b");
   await add();
   await wait();
   const path = join(mesh.node("a").directory, "keys");
@@ -169,7 +169,7 @@ it("does not count a node as a holder while it cannot read its file", async () =
 });
 
 it("hands a secret to another node only for a reason that the feature accepts", async () => {
-  const { add, at, mesh } = await start("ab");
+  const { add, at, mesh } = await start("a", "b");
   await add({ copies: 1 });
   const fetch = (reason: string) => mesh.run(at("b").fetch(digest, [mesh.node("a").id], () => reason));
   await expect(fetch("bad")).rejects.toThrow("a: Could not confirm");

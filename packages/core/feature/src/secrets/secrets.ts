@@ -188,7 +188,7 @@ export class Secrets implements Service {
       this.#unnamed.delete(digest);
       this.update();
     }
-    await this.#within(WAIT_FOR_COPIES_MS, (done) => void this.#reconciler.caughtUp().then(done));
+    await this.#within(WAIT_FOR_COPIES_MS, (resolve) => void this.#reconciler.caughtUp().then(resolve));
   }
 
   /** Waits for a condition on this node's secrets and their records. @returns whether it holds in time */

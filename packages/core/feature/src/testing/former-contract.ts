@@ -39,7 +39,7 @@ export function describeFormer(
     return {
       ...samples,
       part: features.flatMap(({ backupParts = [] }) => backupParts).find((each) => each.name === partName),
-      async specsAfterWriting(changes: object) {
+      specsAfterWriting: async (changes: object) => {
         const records = mesh.node("a").documents.mesh.collection({ name, schema: z.looseObject({}) });
         await mesh.run(
           records.put(key, { ...record, ...changes, signature: `ada/${hash("sha256", signed)}` }),

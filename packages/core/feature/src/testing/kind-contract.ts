@@ -56,7 +56,7 @@ export function describeKind<Spec extends object>(
       storeAt,
       run,
       save,
-      read(at: string) {
+      read: (at: string) => {
         const [store, spec] = [storeAt(at), storeAt(at).find(name)?.spec];
         return spec && store.secret ? { ...store.secret.reveal(spec), secretDigest: undefined } : spec;
       },

@@ -125,7 +125,9 @@ function additionProcedures(components: Components): readonly Implementation[] {
     implement(testTarget, ({ node: _node, unapproved, ...settings }) =>
       targets.test(settings, { lacksKit: kit.recipients().length === 0, unapproved }),
     ),
-    implement(restoreTarget, async (target, call) => void (await save(target, true, call))),
+    implement(restoreTarget, async (target, call) => {
+      await save(target, true, call);
+    }),
     implement(adoptTarget, async ({ id, ...edit }) => {
       await targets.adopt(id, edit);
       maintenance.checkSoon();

@@ -1,6 +1,5 @@
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { NodeId } from "@pi-controller/schema";
-import type { TargetSpec } from "../contract/index.ts";
 import { formerSettingsIn } from "../migrations/targets.ts";
 import { type SavedTarget, targetsCollection } from "../records.ts";
 import type { TargetSettings } from "./copy-target.ts";
@@ -63,7 +62,7 @@ function settingsOf(
   const { kind, place, secretDigest } = saved;
   const copies = secrets.filter(({ digest }) => digest === secretDigest);
   if (kind === "folder" || copies.some(({ content }) => content === null)) return { kind, place };
-  const login = store.logins.valueAmong(copies, { ...saved, standbys: [], isApproved: true } as TargetSpec);
+  const login = store.logins.valueAmong(copies, { ...saved, standbys: [], isApproved: true });
   return (login as TargetSettings | undefined) ?? copies.map(formerSettingsIn).find(Boolean);
 }
 

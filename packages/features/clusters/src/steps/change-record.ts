@@ -3,6 +3,7 @@ import { k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { type OperationPlan, StepFailure, stepAction } from "@pi-controller/operations";
 import { ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import type { ClustersComponents } from "../ports.ts";
 import {
   adoptedClustersCollection,
   type ClusterKey,
@@ -14,7 +15,8 @@ import {
   clusterTemplateSchema,
   findCluster,
 } from "../records.ts";
-import type { StepComponents } from "./run-k3s.ts";
+
+type RecordComponents = Pick<ClustersComponents, "documents">;
 
 export const ENTER = "clusters.enter";
 export const enteringSchema = z.object({
@@ -35,7 +37,7 @@ export function createdBy({ steps }: Pick<OperationPlan, "steps">): ClusterRecor
 }
 
 /** Writes a new cluster's record, or deletes it when undone. Nothing else writes the record until then. */
-export function enterCluster({ documents: { mesh } }: StepComponents) {
+export function enterCluster({ documents: { mesh } }: RecordComponents) {
   return stepAction({
     name: ENTER,
     input: enteringSchema,
@@ -61,7 +63,7 @@ export function enterCluster({ documents: { mesh } }: StepComponents) {
 }
 
 /** Deletes a cluster's record, but not that of a newer cluster with the same name. */
-export function forgetCluster({ documents: { mesh } }: StepComponents) {
+export function forgetCluster({ documents: { mesh } }: RecordComponents) {
   return stepAction({
     name: "clusters.forget",
     input: z.object({ cluster: clusterKeySchema }),
@@ -84,7 +86,7 @@ const changeSchema = z.object({
   datastore: clusterRecordSchema.shape.datastore.optional(),
 });
 
-export function noteChange({ documents }: StepComponents) {
+export function noteChange({ documents }: RecordComponents) {
   return stepAction({
     name: "clusters.note",
     input: changeSchema,
@@ -99,7 +101,7 @@ export function noteChange({ documents }: StepComponents) {
 }
 
 /** Records a cluster's template, from which nodes that join later get theirs. */
-export function noteTemplate({ documents: { mesh } }: StepComponents) {
+export function noteTemplate({ documents: { mesh } }: RecordComponents) {
   const replace = (cluster: ClusterKey, next: ClusterTemplate | undefined) =>
     mesh.transact((transaction) => {
       const stored = transaction.get(clustersCollection, cluster.id);

@@ -50,7 +50,7 @@ describe("the MQTT connection", () => {
     await save("a", spec);
     await mesh.add("c", "d", "e");
     await mesh.clock.advance(5_000);
-    expect([..."abcde"].map((at) => read(at)?.password)).toEqual(Array(5).fill("hunter2"));
+    expect(["a", "b", "c", "d", "e"].map((at) => read(at)?.password)).toEqual(Array(5).fill("hunter2"));
   });
 
   it("loses its password when a save leaves that out and names another broker", async () => {

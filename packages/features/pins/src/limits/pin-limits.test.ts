@@ -34,12 +34,12 @@ async function start() {
     mesh,
     settle,
     limitsAt: (at: string) => mesh.peer(at).features.pins.limits,
-    async setPins(at: string, pins: number) {
+    setPins: async (at: string, pins: number) => {
       await mesh.call(setPinQuota, { ...GARDEN, pins }, { at });
       await settle();
     },
     /** Writes a record as 0.4.0 did. Its signature is valid only if it is given. */
-    async putOld(id: string, version: number, value: Setting["value"], signature = "forged") {
+    putOld: async (id: string, version: number, value: Setting["value"], signature = "forged") => {
       const records = mesh.node("a").documents.mesh.collection(settingsCollection);
       await records.put(id, { id, version, value, signature, witness: null });
       await settle();

@@ -7,11 +7,11 @@ it("accepts a record that names its author only if that user has signed it", asy
     intents: { examine: async () => ({ signer: { userName: "bob" }, problem: undefined }) },
   } as unknown as Parameters<typeof userSignatures>[0];
   const accepted: string[] = [];
-  const { problemOf } = userSignatures(useCases, {
+  const signatures = userSignatures(useCases, {
     add: async (digest) => void accepted.push(digest),
     has: async () => false,
   });
   const problemAs = (authorName: string) =>
-    problemOf({ authorName, digest: authorName, rights: [], signature: "" });
+    signatures.problemOf({ authorName, digest: authorName, rights: [], signature: "" });
   expect([await problemAs("ada"), await problemAs("bob"), accepted]).toEqual(["invalid", undefined, ["bob"]]);
 });

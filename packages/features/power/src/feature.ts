@@ -1,7 +1,7 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import { withResources } from "@pi-controller/feature/resources";
 import type { StepContext } from "@pi-controller/operations";
-import { type CallContext, implement } from "@pi-controller/procedures";
+import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
@@ -120,14 +120,7 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
       implement(planPower, (input, call) => plan(input.action, input, call)),
       implement(restartNodes, start("restart")),
       implement(shutDownNodes, start("shutdown")),
-      implement(getProtection, ({ node }, { tell }) => {
-        const reason = protectedNodes(protections).get(node);
-        if (reason === undefined) throw new MeshError("NOT_FOUND", `${nodes.nameOf(node)} is not protected`);
-        tell?.({ revision: protections.revisionOf(node) });
-        return { node, reason };
-      }),
-      implement(protectNode, (protection, call) => protections.save(protection, call)),
-      implement(unprotectNode, ({ node }, call) => protections.edit(node, () => undefined, call)),
+      ...protectionProcedures(protections, nodes),
       implementInspect({ ...context, ...ports, bootId: root.bootId, shutdownBlocker: root.shutdownBlocker }),
     ],
     actions: powerSteps(stepComponents),
@@ -146,4 +139,20 @@ export function powerFeature(context: FeatureContext<typeof manifest>, ports: Po
     },
     protectedNodes: async () => protectedNodes(protections),
   } satisfies PowerFeature);
+}
+
+function protectionProcedures(
+  protections: ReturnType<typeof createProtections>,
+  nodes: FeatureContext["nodes"],
+): Implementation[] {
+  return [
+    implement(getProtection, ({ node }, { tell }) => {
+      const reason = protectedNodes(protections).get(node);
+      if (reason === undefined) throw new MeshError("NOT_FOUND", `${nodes.nameOf(node)} is not protected`);
+      tell?.({ revision: protections.revisionOf(node) });
+      return { node, reason };
+    }),
+    implement(protectNode, (protection, call) => protections.save(protection, call)),
+    implement(unprotectNode, ({ node }, call) => protections.edit(node, () => undefined, call)),
+  ];
 }

@@ -36,7 +36,7 @@ const OLD_FILES = {
   "jobs/jobs.db": "old",
   "apps/passwords": "old",
   "trust.db": "old",
-  views: "{}",
+  "clock.json": "{}",
 };
 
 let root: string;
@@ -98,7 +98,7 @@ describe("a data directory without a stated format", () => {
   it("is unchanged at the start after a kill in the middle of a migration", async () => {
     const before = contents();
     await upgradeToLaterFormat(() => {
-      write({ views: "half", "devices.json": "half", "documents/level/000004.log": "half" });
+      write({ "clock.json": "half", "devices.json": "half", "documents/level/000004.log": "half" });
       cpSync(directory, join(root, "killed"), { recursive: true });
     });
     directory = join(root, "killed");
@@ -127,16 +127,16 @@ describe("a data directory of an unknown format", () => {
 
   it("goes back if a later version has migrated it from this format", async () => {
     await upgrade();
-    await upgradeToLaterFormat(() => write({ views: "later" }));
+    await upgradeToLaterFormat(() => write({ "clock.json": "later" }));
     expect(await check()).toBe(false);
-    expect(contents().views).toBe("{}");
+    expect(contents()["clock.json"]).toBe("{}");
   });
 
   it("keeps its latest files when --recover replaces a damaged format.json", async () => {
     await upgrade();
-    write({ "format.json": "\0\0", views: "new" });
+    write({ "format.json": "\0\0", "clock.json": "new" });
     await expect(check()).rejects.toThrow("format.json is damaged");
-    expect([await check(true), await check(), contents().views]).toEqual([false, false, "new"]);
+    expect([await check(true), await check(), contents()["clock.json"]]).toEqual([false, false, "new"]);
   });
 });
 
@@ -144,7 +144,7 @@ describe("going back", () => {
   it("returns the configuration to the moment of the upgrade", async () => {
     const before = contents();
     await upgrade();
-    write({ views: "new", "rules.json": "new", "documents/level/000004.log": "new" });
+    write({ "clock.json": "new", "rules.json": "new", "documents/level/000004.log": "new" });
     await goBack(directory);
     expect(contents()).toEqual(before);
   });

@@ -38,9 +38,9 @@ function peer() {
   };
   const context = {
     clock,
-    roster: { all: () => state.nodes },
+    roster: { all: () => state.nodes, observe: observer("nodes") },
     membership: { nameOf: (id: string) => id, stateOf: () => state.liveness, observe: observer("liveness") },
-    documents: { mesh: { collection: () => ({ observe: observer("nodes") }) } },
+    documents: { mesh: { collection: () => ({ observe: observer("announcements") }) } },
   } as unknown as TopologyContext;
   const listLocks = async () => {
     if (!state.hasMajority) throw new MeshError("UNAVAILABLE", "Only 1 of 3 lock voters answered");

@@ -38,7 +38,7 @@ it("changes no device while its card is full", async () => {
   const home = await DeviceMesh.start({ lamp: virtualSwitch });
   await home.set("lamp", "on");
   home.machine().definitionsFile.isFull = true;
-  const full = refusal("RESOURCE_EXHAUSTED", "disk: ENOSPC");
+  const full = refusal("RESOURCE_EXHAUSTED", "its disk is full (ENOSPC)");
   await expect(home.add("fan", virtualSwitch)).rejects.toThrow(full);
   await expect(home.update("lamp", { kind: "number" })).rejects.toThrow(full);
   await expect(home.mesh.call(deleteDevice, { name: "lamp" })).rejects.toThrow(full);

@@ -99,9 +99,8 @@ export class EditLog implements Service {
       );
       return [];
     });
-    for (const edit of this.decodeAll(stored)) this.#accept(edit, { isSaved: true });
-    for (const edit of (this.#options.ownCopy?.() ?? []).flatMap((each) => this.decode(each) ?? []))
-      this.#accept(edit);
+    this.#accept(this.decodeAll(stored), { isSaved: true });
+    this.#accept((this.#options.ownCopy?.() ?? []).flatMap((each) => this.decode(each) ?? []));
     if (stored.length === 0 && !this.#options.endedWithAuthor) await this.#acceptFormer();
     const reconcile = () => this.#reconciler.trigger();
     // The statement that introduces an author may arrive after their edit.
@@ -175,10 +174,13 @@ export class EditLog implements Service {
   /** Accepts the document's new edits that it can verify. */
   async adopt(): Promise<void> {
     const unverified: Edit[] = [];
-    for (const edit of this.#newEdits()) {
-      const isValid = (await this.problemOf(edit)) === undefined;
-      if (isValid && edit.version <= this.#context.now() + MAX_LEAD_MS) this.#accept(edit);
-      else unverified.push(edit);
+    for (const edits of Map.groupBy(this.#newEdits(), ({ id }) => id).values()) {
+      const valid: Edit[] = [];
+      for (const edit of edits) {
+        const isSigned = (await this.problemOf(edit)) === undefined;
+        (isSigned && edit.version <= this.#context.now() + MAX_LEAD_MS ? valid : unverified).push(edit);
+      }
+      this.#accept(valid);
     }
     const before = this.#unverified;
     this.#unverified = unverified;
@@ -212,7 +214,7 @@ export class EditLog implements Service {
     const obsolete = exists ? published.filter(({ edit }) => !exists(edit.id)) : oldDeletions(published);
     const isEssential = drafts.some(({ rank }) => rank === "cautious");
     await this.#document.write(edits, [...replaced, ...obsolete], { isEssential });
-    for (const edit of edits) this.#accept(edit);
+    this.#accept(edits);
     // The reconciler tries again, and logs the error.
     await this.#saving.add().catch(() => this.#reconciler.trigger());
   }
@@ -302,7 +304,7 @@ export class EditLog implements Service {
   /** Before this store, a node kept only the digests of some kinds' records. */
   async #acceptFormer(): Promise<void> {
     for (const edit of this.#newEdits().filter(isFormer))
-      if (await this.#context.signatures.wasAccepted(edit.digest)) this.#accept(edit);
+      if (await this.#context.signatures.wasAccepted(edit.digest)) this.#accept([edit]);
   }
 
   /** An old record that was signed again keeps its digest, but may get a higher version. */
@@ -312,17 +314,23 @@ export class EditLog implements Service {
     );
   }
 
-  #accept(edit: Edit, { isSaved = false } = {}): void {
-    if (this.#isKnown(edit)) return;
-    const others = this.headsOf(edit).filter(({ digest }) => digest !== edit.digest);
-    const heads = headsAmong([edit, ...others]);
-    this.#heads.set(edit.id, new Map(this.#heads.get(edit.id)).set(edit.part, heads));
-    if (!isSaved) this.#unsaved.set(edit.digest, toOwnEdit(edit, true));
-    for (const other of others)
-      if (!heads.includes(other)) this.#unsaved.set(other.digest, toOwnEdit(other, false));
-    this.#options.onChange(edit.id);
-    if (!isSaved && others[0] !== undefined && heads.indexOf(others[0]) > 0)
-      this.#options.onOverruled?.(others[0]);
+  /** Listeners are told afterwards, so that none sees only some parts of one change. */
+  #accept(edits: readonly Edit[], { isSaved = false } = {}): void {
+    const changed = new Set<string>();
+    const overruled: Edit[] = [];
+    for (const edit of edits) {
+      if (this.#isKnown(edit)) continue;
+      const others = this.headsOf(edit).filter(({ digest }) => digest !== edit.digest);
+      const heads = headsAmong([edit, ...others]);
+      this.#heads.set(edit.id, new Map(this.#heads.get(edit.id)).set(edit.part, heads));
+      if (!isSaved) this.#unsaved.set(edit.digest, toOwnEdit(edit, true));
+      for (const other of others)
+        if (!heads.includes(other)) this.#unsaved.set(other.digest, toOwnEdit(other, false));
+      changed.add(edit.id);
+      if (!isSaved && others[0] !== undefined && heads.indexOf(others[0]) > 0) overruled.push(others[0]);
+    }
+    for (const id of changed) this.#options.onChange(id);
+    for (const lost of overruled) this.#options.onOverruled?.(lost);
   }
 
   async #save(): Promise<void> {

@@ -47,9 +47,9 @@ export class SpecFormat<Spec extends object> {
   join(contents: Contents): Spec | undefined {
     const main = this.#parseMain(contents.get(MAIN));
     if (main === undefined || this.#fields.length + this.#maps.length === 0) return main as Spec | undefined;
-    const values = [...contents].flatMap(([part, content]) =>
-      content ? [[part, content["value"]] as const] : [],
-    );
+    // Sorted, so that all nodes give the same text whatever the order of arrival.
+    const sorted = [...contents].sort(([one], [other]) => (one < other ? -1 : 1));
+    const values = sorted.flatMap(([part, content]) => (content ? [[part, content["value"]] as const] : []));
     const entriesOf = (field: string) =>
       values
         .filter(([part]) => part.startsWith(`${field}/`))

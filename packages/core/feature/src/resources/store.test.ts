@@ -397,6 +397,20 @@ it("applies another node's edit on a full disk, and saves it once there is room"
   expect(ownEdits.rows).toHaveLength(1);
 });
 
+it("shows no node only some parts of one change", async () => {
+  const { featureAt, save } = await start();
+  await save("a", "one");
+  const seen = new Set<string>();
+  for (const at of "ab") {
+    const { store } = featureAt(at);
+    store.observe(() => seen.add(JSON.stringify(store.find("memo")?.spec)));
+  }
+  await save("a", "two", { tags: { room: "shed", shelf: "2" } });
+  expect([...seen].map((text) => JSON.parse(text))).toEqual([
+    { name: "memo", text: "two", tags: { room: "shed", shelf: "2" } },
+  ]);
+});
+
 it("keeps a field that a newer node has written", async () => {
   const { forged, mesh, save, settle } = await start();
   await save("a", "one");

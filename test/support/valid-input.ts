@@ -16,6 +16,7 @@ const TEXTS: readonly string[] = [
   "0".repeat(26),
   `aaaaaaaa-${"0".repeat(26)}`,
   `SHA256:${"A".repeat(43)}`,
+  `sha256:${"a".repeat(64)}`,
 ];
 const VALUES_PER_FIELD = 4;
 

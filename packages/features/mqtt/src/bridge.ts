@@ -10,7 +10,7 @@ import {
 import { Heartbeat } from "./broker/heartbeat.ts";
 import { openSession } from "./broker/open-session.ts";
 import { CommandHandler } from "./commands.ts";
-import type { BrokerAccess } from "./connection/connection-store.ts";
+import type { BrokerAccess } from "./connection/broker-access.ts";
 import type { BridgeStatus } from "./contract/index.ts";
 import { type MeshFacts, Publisher } from "./discovery/publisher.ts";
 import type { MqttComponents } from "./ports.ts";

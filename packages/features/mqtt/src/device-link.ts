@@ -10,7 +10,7 @@ import type {
 import { backoffMs, errorMessage, SingleTimer, sleep } from "@pi-controller/runtime";
 import type { BrokerMessage, BrokerSession, ConnectBroker } from "./broker/broker.ts";
 import { Heartbeat } from "./broker/heartbeat.ts";
-import type { BrokerAccess } from "./connection/connection-store.ts";
+import type { BrokerAccess } from "./connection/broker-access.ts";
 import { DEFAULT_DISCOVERY_PREFIX } from "./contract/index.ts";
 import type { MqttComponents } from "./ports.ts";
 import { matchesFilter, Topics } from "./topics.ts";

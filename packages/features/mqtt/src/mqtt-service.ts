@@ -8,8 +8,9 @@ import { brokerAddress } from "./broker/broker.ts";
 import { connect } from "./broker/connect.ts";
 import { openSession } from "./broker/open-session.ts";
 import { applyChange } from "./connection/apply-change.ts";
+import type { BrokerAccess } from "./connection/broker-access.ts";
 import { outageFindings, setupProblems } from "./connection/connection-problems.ts";
-import { type BrokerAccess, type ConnectionStore, currentConnection } from "./connection/connection-store.ts";
+import { type ConnectionStore, currentConnection } from "./connection/connection-store.ts";
 import { hasRole, rightsOnAllDevices, roleRequester } from "./connection/role-requester.ts";
 import type {
   BridgeStatus,

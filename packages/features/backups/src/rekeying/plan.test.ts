@@ -6,7 +6,10 @@ import { type TargetsPartComponents, targetsBackupPart } from "../targets/backup
 import { contentItems, partRemarks, staysBehind } from "./plan.ts";
 
 it("asks for a new login for a server's target, and carries only a folder's over", async () => {
-  const parts = [targetsBackupPart({ targets: { all: () => [] } } as unknown as TargetsPartComponents)];
+  const store = { logins: { secrets: {} } };
+  const parts = [
+    targetsBackupPart({ store, targets: { all: () => [] } } as unknown as TargetsPartComponents),
+  ];
   const home = { node: sampleNodeId(1), nodeName: "shed" };
   const saved = [
     { ...home, id: "01JAAAAAAAAAAAAAAAAAAAA001", kind: "folder", place: "/mnt/usb" },

@@ -1,7 +1,7 @@
 // Turns socket errors and MQTT 5 reason codes (section 2.4 of the standard) into messages that say what to check.
 import { errorCode } from "@pi-controller/runtime";
 import { describeNetworkError, MeshError } from "@pi-controller/schema";
-import type { BrokerAccess } from "../connection/connection-store.ts";
+import type { BrokerAccess } from "../connection/broker-access.ts";
 import { brokerAddress } from "./broker.ts";
 
 const NOT_MQTT_5 = "it is not an MQTT 5 broker";

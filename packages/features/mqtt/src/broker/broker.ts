@@ -1,4 +1,4 @@
-import type { BrokerAccess } from "../connection/connection-store.ts";
+import type { BrokerAccess } from "../connection/broker-access.ts";
 import { TLS_PORT } from "../contract/index.ts";
 
 export interface BrokerMessage {

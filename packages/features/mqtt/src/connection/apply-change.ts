@@ -9,7 +9,7 @@ import {
   type MqttChange,
   type MqttSettings,
 } from "../contract/index.ts";
-import type { AcceptedConnection, BrokerAccess } from "./connection-store.ts";
+import type { AcceptedConnection, BrokerAccess } from "./broker-access.ts";
 import { isSameLogin } from "./same-login.ts";
 
 export interface ChangeContext {

@@ -1,22 +1,11 @@
 import { ResourceStore, secretDigestOf } from "@pi-controller/feature/resources";
 import { secretsFormat } from "@pi-controller/feature/secrets";
-import { type MqttSettings, type MqttSpec, mqttConnection, mqttSettingsSchema } from "../contract/index.ts";
+import { type MqttSpec, mqttConnection, mqttSettingsSchema } from "../contract/index.ts";
 import { formerConnection } from "../migrations/index.ts";
 import type { MqttComponents } from "../ports.ts";
+import type { AcceptedConnection } from "./broker-access.ts";
 import { hasRole, rightsOnAllDevices } from "./role-requester.ts";
 import { isSameLogin } from "./same-login.ts";
-
-/** The settings and password for connecting to the broker. */
-export interface BrokerAccess {
-  readonly settings: MqttSettings;
-  readonly password: string | undefined;
-}
-
-export interface AcceptedConnection extends BrokerAccess {
-  readonly revision: string;
-  /** It has a password, which has not reached this node yet. */
-  readonly lacksPassword: boolean;
-}
 
 export type ConnectionStore = ResourceStore<MqttSpec, unknown>;
 

@@ -19,6 +19,7 @@ const EXCEPTIONS = {
   "images/src/spool.ts": "an upload in progress",
   "jobs/src/directories/own-archives.ts": "an archive that is being restored",
   "jobs/src/files/input-files.ts": "empty markers, named by hash",
+  "jobs/src/files/text-files.ts": "long texts that never change, named by hash",
   "jobs/src/history/recovery.ts": "the marker of a lost database",
   "jobs/src/runner/child-launcher.ts": "files that are shared with a run's processes",
   "kubernetes/src/driver/device-sockets.ts": "the marker beside a pod's socket",

@@ -22,9 +22,9 @@ export const nodesMutations: readonly Mutation[] = [
   },
   {
     name: "nodes-name-conflict-unresolved",
-    file: `${folder}/self-registration.ts`,
-    find: "seniority(own) < seniority(holder)) return undefined;",
-    replace: "seniority(own) !== seniority(holder)) return undefined;",
+    file: `${folder}/directory.ts`,
+    find: "uniqueNodeName(node.name, node.id, taken);",
+    replace: "uniqueNodeName(node.name, node.id, new Set());",
     why: "If two nodes have the same name, the later one is renamed.",
     invariant: "roster",
     hunt: {

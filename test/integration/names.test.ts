@@ -159,11 +159,12 @@ it("accepts the id of a node that is gone in a filter", async () => {
 
 /** The ids for which the generated cases know no name, and why. */
 const otherIds: Readonly<Record<string, string>> = {
-  "^(clusters|deployments|packages)\\.\\S+ id$| (placement\\.)?cluster$": "Its id is its name",
+  "^(backup-policies|clusters|deployments|packages)\\.\\S+ id$| (placement\\.)?cluster$":
+    "Its id is its name",
   "^jobs\\.\\S+ id$| (oldNode|lostNode)$": "Its feature looks up names itself",
   "^(api-tokens|join-tokens|oidc-providers|signatures)\\.(revoke|plan-removal) id$| (backup\\.)?target$":
     "Tested below",
-  "^backups\\.(keep|remove)-target id$": "Tested below",
+  "^backups\\.(keep|remove)-target id$|^api-tokens\\.(get|history|undo) id$": "Tested below",
   "^(apps|backups|conflicts|operations|problems|sessions|signatures|terminals)\\.\\S+ id$": "It has no name",
   " (chatId|correlationId|folder\\.id|overruledId|planId)$": "It identifies no object that has a name",
   "^pins\\.changes id$": "Tested below",
@@ -319,4 +320,11 @@ it("revokes tokens by their names, and audits their ids", async () => {
     const { body } = await ask("GET", "/audit?limit=5");
     expect(body["items"]).toContainEqual(expect.objectContaining({ target: id }));
   }
+});
+
+it("finds an API token by its name to show it, list its history and undo it", async () => {
+  const { id } = await create("/api-tokens", confirmed({ name: "backups", expiresInDays: 1 }));
+  expect(await ask("GET", "/api-tokens/backups")).toMatchObject({ status: 200, body: { id } });
+  expect(await ask("GET", "/api-tokens/backups/history")).toMatchObject({ status: 200 });
+  expect(await ask("POST", "/api-tokens/backups/undo", confirmed())).toMatchObject({ status: 200 });
 });

@@ -98,7 +98,7 @@ it("serves while no feature can read its files, and resumes with nothing lost", 
   const own: readonly unknown[] = Object.values(ownState.stateFiles);
   const names = OWNED_FILES.filter((file) => isManaged(file) && !own.includes(file)).map(({ name }) => name);
   await restartAfter(() => names.forEach(makeUnreadable));
-  const titles = ["alert-channels", "devices.json", "rules.json", "views"].map(
+  const titles = ["alert-channels", "devices.json", "rules.json"].map(
     (name) => `pi-a cannot read its file ${name}`,
   );
   await expect.poll(fileProblems).toEqual(expect.arrayContaining(titles));

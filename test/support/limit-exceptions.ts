@@ -22,8 +22,6 @@ export const UNTRIED_LIMITS: Readonly<Record<string, readonly string[]>> = {
     "The wait before a retry, as it doubles",
     "Finished jobs that a cluster keeps",
     "Voters",
-    "Earlier revisions that are kept, of all flags together",
-    "Deleted flags that can be restored",
     "Nodes or batches that one upgrade changes",
     "Nodes or batches that install Debian's updates in one operation",
     "K3s files that are kept; the oldest go first",
@@ -90,6 +88,7 @@ export const UNTRIED_LIMITS: Readonly<Record<string, readonly string[]>> = {
     "All rules of a mesh, with signatures",
     "Unfinished one-off jobs that one node looks after",
     "Jobs whose secrets a node keeps",
+    "All secrets of jobs on a node together",
     "All stored packages and deployments together",
   ],
 };

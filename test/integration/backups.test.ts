@@ -306,8 +306,9 @@ it("does not start a removed user's suspended rule and job in a restore", {
   });
   const job = { command: ["true"], schedule: { cron: "@yearly" } };
   await asSam("POST", "jobs", { ...job, name: "job-sam", role: "monitor" });
-  // A job without a role or pins outlasts its user.
-  await asSam("POST", "jobs", { ...job, name: "outlasting" });
+  await asSam("POST", "jobs", { ...job, name: "without-role" });
+  // Unlike jobs and rules, a view stays in effect after a theft.
+  await asSam("PUT", "views/outlasting", { items: [{ heading: "Hall" }] });
   const asAdmin = sendWith(old, bearer(old.access));
   await asAdmin("POST", `users/${sam.id}/remove`, { password, stolen: true });
   const key = await asAdmin("POST", "backup-kit", { password });
@@ -333,7 +334,8 @@ it("does not start a removed user's suspended rule and job in a restore", {
     /had lapsed, .*outlasting[^]*job-sam \(jobs\), paused[^]*by-sam \(rules\), disabled/,
   );
   expect((await fresh.request("/api/v2/rules/by-sam")).body).toMatchObject({ enabled: false });
-  expect((await fresh.request("/api/v2/jobs/job-sam")).body).toMatchObject({ state: "paused" });
+  for (const name of ["job-sam", "without-role"])
+    expect((await fresh.request(`/api/v2/jobs/${name}`)).body).toMatchObject({ state: "paused" });
 });
 
 it("restores a stopped mesh without starting an output, and continues once the stop is cleared", async () => {

@@ -27,6 +27,7 @@ const NOT_BUILT: Readonly<Record<string, readonly string[]>> = {
   "is a released program, which no backup holds": ["k3s-release", "mesh-version", "upgrade-package"],
   "is about a machine that has gone": ["former-node", "machine-decision"],
   "is a change that waits for a node that is off": ["rule-change", "device-change"],
+  "takes a node down, so `addSettings` makes the target": ["backup-target"],
 };
 
 /** In litres. */

@@ -22,11 +22,14 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A node may forward its first log line at any time":
     /^\/log-forwarding\/status .*\.lastSentAt: null, now "/,
   "The recovery saves each object again": /\.(revision|revisionId|correlationId): /,
+  "A backup holds no earlier revisions": /\/(history|revisions) \.items\[[1-9]\d*\]\..*, now missing$/,
+  "A secret gets another digest each time it is saved":
+    /\/history .*\.spec\.secretDigest: "\w+", now "|^\/cluster-templates\/.*\.spec\.revisions: \["\w+"\], now \["/,
   "A value that was restored is not a command of its user":
     /^\/devices.*holiday.*\.state\.(changedBy|reason)\./,
   "The recovery acts with an API token of its own":
-    /^\/(api-tokens|logins) \.items\[(Restore from a backup|Replacement of pi-a)\]/,
-  "An API token names the node that made it, which has a successor now": /^\/api-tokens .*\.node: /,
+    /^\/((api-tokens|logins) \.items\[|api-tokens\/)(Restore from a backup|Replacement of pi-a)\b/,
+  "An API token names the node that made it, which has a successor now": /^\/api-tokens\b.*\.node: /,
   "Sessions end with their node": /^\/sessions |^\/logins \.items\[node\]/,
   "A join token admits nodes to the old mesh, or through the old node": /^\/join-tokens /,
   "A recovered mesh makes new backups": /^\/backups \.(items|restoredFrom|targets.*\.(copiedAt|copies): )/,
@@ -51,7 +54,7 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A replacement keeps its own record": /^\/signatures \.items\[Saved settings of the revoked node /,
   "Nothing is left to delete": /^\/signatures \.items\[(Deletion|Revocation) of /,
   "The founding of a restored mesh sets these, and their own routes show them":
-    /^\/signatures \.items\[(Backup schedule|Time zone|Pin safety policy)/,
+    /^\/signatures \.items\[(Backup schedule|Time zone|Pin safety policy|Change of displayName of the node pi-a)|^\/pin-policy\/history /,
 };
 
 export function isRead(route: string): boolean {

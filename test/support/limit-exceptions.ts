@@ -8,7 +8,6 @@ export const UNTRIED_LIMITS: Readonly<Record<string, readonly string[]>> = {
     "All input files in a backup",
     "A job's directory in a backup, compressed",
     "All jobs' directories in a backup, compressed",
-    "Signatures that are carried over for a user",
     "Keys of an OpenID provider that the mesh remembers",
     "A node's audit log",
     "Nodes that `pictl` remembers for a login",

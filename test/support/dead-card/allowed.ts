@@ -51,6 +51,8 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
     /^\/signatures .*\.(id|signedOn): |\.dependentRecords: /,
   "A rule's nodes are named in the order of their ids": /^\/signatures \.items\[Rule all-off on /,
   "A change that all its nodes have applied needs no renewal": /^\/signatures \.items\[Rule dry-run\]/,
+  "A successor gets its name through an edit, which is signed and adds a revision":
+    /^\/signatures \.items\[Change of name of the node pi-\w\].*: missing, now |^\/nodes\/pi-\w\/revisions .*: missing, now /,
   "A replacement keeps its own record": /^\/signatures \.items\[Saved settings of the revoked node /,
   "Nothing is left to delete": /^\/signatures \.items\[(Deletion|Revocation) of /,
   "The founding of a restored mesh sets these, and their own routes show them":

@@ -30,7 +30,7 @@ export function logsFeature(context: LogsContext): Feature {
     isGone: ({ id }): boolean => isDecisionBelow(store.latestOf(id), minRevision),
     showSetting: () => ({ settings: store.find()?.spec ?? null }),
     describe: (settings) => `Log forwarding to ${settings.host}, port ${syslogPort(settings)}`,
-    backup: { description: "Log forwarding to a syslog server" },
+    backup: { description: "Log forwarding to a syslog server", labelOf: () => "syslog" },
     formerly: formerForwarding,
   });
   let loading: Promise<JournalComponents> | undefined;

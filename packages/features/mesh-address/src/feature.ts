@@ -49,7 +49,7 @@ export function meshAddressFeature(context: FeatureContext): MeshAddressFeature 
     showSetting: () => view(),
     describe: ({ address }) => `Virtual address ${address}`,
     recordKind: "mesh-address",
-    backup: { stepTitle: "Restore the virtual address" },
+    backup: { stepTitle: "Restore the virtual address", labelOf: ({ address }) => address },
     formerly: formerAddress,
   });
   const vacancy = new VacancyWatch(clock);

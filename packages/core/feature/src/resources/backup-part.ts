@@ -27,7 +27,13 @@ function restoreRequest<Spec extends object>({ kind }: Store<Spec>) {
 /** Saves the specs without their history, and restores each as an edit of the user. */
 export function backupOf<Spec extends object>(
   store: Store<Spec>,
-  { afterRestore, isSaved = () => true, isSkipped, ...changes }: BackupOptions<Spec>,
+  {
+    afterRestore,
+    isSaved = () => true,
+    isSkipped,
+    labelOf = store.kind.nameOf,
+    ...changes
+  }: BackupOptions<Spec>,
 ): { readonly part: BackupPart<Saved<Spec>>; readonly procedure: Implementation } {
   const { key, kind, mapNodes, nameOf, needsPassword, noun } = store.kind;
   const { describe } = store.behaviour;
@@ -39,7 +45,7 @@ export function backupOf<Spec extends object>(
     ...(store.secret && { secrets: store.secret.inBackups() }),
     schema: z.lazy(() => savedSchema(store)),
     summarize({ resources }, name) {
-      const spec = resources.find((each) => nameOf(each) === name);
+      const spec = resources.find((each) => labelOf(each) === name);
       return spec && describe?.(spec);
     },
     save() {
@@ -60,7 +66,7 @@ export function backupOf<Spec extends object>(
     compare({ nodeNames, resources }, restore) {
       if (isSkipped?.(restore) === true) return { names: [], differences: [] };
       const compared = resources.map((saved) => {
-        const name = store.kind.nameOf(saved);
+        const name = labelOf(saved);
         const spec = mapNodes?.(saved, (node) => restore.successorOf(node, nodeNames[node]) ?? node) ?? saved;
         return { name: Object.hasOwn(nodeNames, name) ? (nodeNames[name] as string) : name, saved, spec };
       });

@@ -73,6 +73,8 @@ export interface Saved<Spec> {
 }
 
 export interface BackupOptions<Spec> extends Partial<BackupPart<Saved<Spec>>> {
+  /** What a restore calls it, and users choose it by, if that is not its name. */
+  labelOf?(this: void, saved: Spec): string;
   /** By default, a backup has every resource. */
   isSaved?(this: void, resource: Stored<Spec>): boolean;
   /** Runs after one of them has been restored. @param saved as the backup has it */

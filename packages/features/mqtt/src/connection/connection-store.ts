@@ -31,7 +31,7 @@ export function connectionStore(
       placementOf: () => ({ recipients: nodes.all() }),
       isSameLogin,
     },
-    backup: { description: "The connection to the MQTT broker" },
+    backup: { description: "The connection to the MQTT broker", labelOf: () => "connection" },
     formerly: formerConnection,
   });
 }

@@ -46,7 +46,7 @@ export function updatesFeature(context: FeatureContext<typeof manifest>, ports: 
       setting.find() ? (await updates.load()).status() : statusWhileOff((await ports.origin())?.address),
     describe: describeSource,
     recordKind: "update-setting",
-    backup: { description: "Checks for new releases" },
+    backup: { description: "Checks for new releases", labelOf: () => "checks" },
     formerly: formerUpdateSetting,
   });
   const watch = backgroundService("checks for updates", (subscriptions) => {

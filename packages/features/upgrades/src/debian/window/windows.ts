@@ -31,6 +31,7 @@ export function createWindows(context: FeatureContext): Windows {
     backup: {
       name: "debian-updates",
       description: "The weekly window for Debian's updates",
+      labelOf: () => "window",
       // A restore would sign a window that a thief may have set.
       async save() {
         const window = await trusted(windows);

@@ -284,7 +284,7 @@ describe("a weekly window", () => {
     expect(await restore()).toEqual([]);
     await mesh.call(unscheduleDebianUpdates, {});
     await expect(restore()).rejects.toThrow("password");
-    expect(await restore(TEST_PASSWORD)).toEqual(["debian-update-window"]);
+    expect(await restore(TEST_PASSWORD)).toEqual(["window"]);
     expect((await list()).window).toEqual(window);
   });
 

@@ -37,7 +37,7 @@ function pictl(args: readonly string[], input = "") {
 
 const note = async () => (await peer.request("/api/v2/notes/boiler")).body;
 
-it("is the whole file that the manual shows, and has under 100 lines", () => {
+it("the manual shows the whole example kind, which has under 100 lines", () => {
   const read = (path: string) => readFileSync(join(repositoryRoot, path), "utf8");
   const example = read("packages/features/kinds/src/notes.example.ts");
   expect(read("docs/internals/adding-a-feature.md")).toContain(`\n${example}\`\`\``);

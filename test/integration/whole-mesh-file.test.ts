@@ -107,7 +107,7 @@ users: [{ name: bob, roles: [admin, guests] }]`;
   expect((await apply(text)).printed).toBe("Nothing to change.\n");
 });
 
-it("names the command for what it cannot create, and prunes no such thing", async () => {
+it("apply names the command that pairs a tablet, and never prunes one", async () => {
   expect(await apply("tablets: [{ name: porch, view: hall }]")).toEqual({
     code: 0,
     printed: "Nothing to change.\n",

@@ -44,7 +44,7 @@ function typeOf(schema: z.ZodType): FormField["type"] {
   return ["object", "record", "tuple", "unknown"].includes(type) ? "json" : "text";
 }
 
-/** What an empty control stands for. A required field gets the empty text, so that the schema reports it. */
+/** The value of an empty form control. A required field gets the empty text, so that the schema reports it. */
 function emptyValue(schema: z.ZodType): unknown {
   const accepted = [[null], [undefined], [[]]].find(([value]) => schema.safeParse(value).success);
   return accepted === undefined ? "" : accepted[0];

@@ -88,7 +88,7 @@ export interface ResourceDeclaration<
   readonly kind: Kind;
   /** Such as `view`. */
   readonly noun: string;
-  /** What users save. It must accept its own output. */
+  /** The schema of the saved settings. Stored values are parsed again, so it must accept its own output. */
   readonly spec: Spec;
   /** Reads a stored spec, if that needs more tolerance than ignoring unknown fields at the top. */
   readonly stored?: z.ZodObject;

@@ -38,7 +38,7 @@ export function revisionOf(record: Readonly<Record<string, unknown>>): string {
   return createHash("sha256").update(canonicalJson(record)).digest("hex").slice(0, 16);
 }
 
-/** What the mesh document has of one node. Nobody has signed it. */
+/** A node's unsigned records in the mesh document. */
 export const entrySchema = z.object({ record: nodeRecordSchema, display: nodeDisplayNameSchema.optional() });
 export type Entry = z.infer<typeof entrySchema>;
 

@@ -10,7 +10,7 @@ export interface SavedAttachmentsComponents {
   readonly inputs: Pick<InputFiles, "add">;
 }
 
-/** What the backup part needs of jobs' input files. */
+/** Gives the jobs' backup part access to their input files. */
 export class SavedAttachments {
   readonly #components: SavedAttachmentsComponents;
 

@@ -185,7 +185,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     });
   }
 
-  /** What the user reads, as the kind shows it. It reports the revision. @throws MeshError NOT_FOUND */
+  /** The API's answer for a resource. It also sets the entity tag. @throws MeshError NOT_FOUND */
   async answer(name: string, call: CallContext): Promise<Shown> {
     call.tell?.({ revision: this.revisionOf(name) });
     const shown = await (this.behaviour.showSetting?.() ?? this.show(this.require(name), call.requester));

@@ -7,7 +7,7 @@ import { type StateFormat, type StateMap, stateMap } from "../state/index.ts";
 export const keptSecretSchema = z.object({
   /** It must contain a salt, or members could test guesses against its digest. */
   text: z.string(),
-  /** What its feature has to remember about it. It travels with the secret, and the digest does not cover it. */
+  /** The feature's metadata. It is copied with the secret, but the digest does not cover it. */
   note: z.unknown().optional(),
 });
 export type KeptSecret = z.infer<typeof keptSecretSchema>;

@@ -22,8 +22,10 @@ export class EditDocument {
   /** The same collection, for the writes that a full document must not refuse. */
   readonly #essential: CollectionDefinition<EditRecord>;
   readonly #sources: readonly (FormerSource & CollectionDefinition<object>)[];
-  /** The document returns the same object until a record changes. */
-  readonly #located = new WeakMap<object, Published | undefined>();
+  /** By `placeOf`. */
+  readonly #byPlace = new Map<string, Published>();
+  readonly #byId = new Map<string, readonly Published[]>();
+  readonly #deletions = new Set<Published>();
 
   constructor(mesh: WritableDocument, kind: string, sources: readonly FormerSource[]) {
     this.#mesh = mesh;
@@ -41,9 +43,26 @@ export class EditDocument {
     }));
   }
 
-  observe(listener: () => void): Unsubscribe {
+  /** Reads what the document has now. `observe` keeps that up to date. */
+  load(): void {
+    for (const published of this.all()) this.#remove(published);
+    for (const collection of [this.#collection, ...this.#sources]) {
+      const records = this.#mesh.collection<object>(collection);
+      for (const record of records.all()) this.#add(collection, record, (key) => records.get(key) === record);
+    }
+  }
+
+  /** @param listener gets the ids of the resources whose edits have changed */
+  observe(listener: (ids: readonly string[]) => void): Unsubscribe {
     const subscriptions = [this.#collection, ...this.#sources].map((collection) =>
-      this.#mesh.collection<object>(collection).observe(listener),
+      this.#mesh.collection<object>(collection).observe((changes) => {
+        const changed = changes.flatMap(({ id: key, value }) => {
+          const before = this.#byPlace.get(placeOf({ collection, key }));
+          if (before !== undefined) this.#remove(before);
+          return [before, value && this.#add(collection, value, (each) => each === key)];
+        });
+        listener(changed.flatMap((published) => published?.edit.id ?? []));
+      }),
     );
     return () => {
       for (const unsubscribe of subscriptions) unsubscribe();
@@ -51,17 +70,16 @@ export class EditDocument {
   }
 
   all(): Published[] {
-    const current = this.#read(this.#collection, (record) => {
-      const edit = decode(record, this.#kind, this.#sources);
-      return edit && { edit, keys: [usualKey(edit), ownKey(edit)] };
-    });
-    const former = this.#sources.flatMap((source) =>
-      this.#read(source, (record) => {
-        const edit = source.read(record);
-        return edit && { edit, keys: [edit.key] };
-      }),
-    );
-    return [...current, ...former];
+    return [...this.#byPlace.values()];
+  }
+
+  /** The edits of one resource. */
+  of(id: string): readonly Published[] {
+    return this.#byId.get(id) ?? [];
+  }
+
+  deletions(): Published[] {
+    return [...this.#deletions];
   }
 
   /** Publishes new edits, and deletes others, in one transaction. @throws MeshError as `Collection.put` */
@@ -103,23 +121,44 @@ export class EditDocument {
   }
 
   /** A record counts only under its own keys, since a copy under another one could not be deleted. */
-  #read<Stored extends object>(
-    collection: CollectionDefinition<Stored>,
-    read: (record: Stored) => { readonly edit: Edit; readonly keys: readonly string[] } | undefined,
-  ): Published[] {
-    const records = this.#mesh.collection(collection);
-    return records.all().flatMap((record) => {
-      if (!this.#located.has(record)) {
-        const found = read(record);
-        const key = found?.keys.find((each) => records.get(each) === record);
-        this.#located.set(
-          record,
-          found && key !== undefined ? { edit: found.edit, collection, key } : undefined,
-        );
-      }
-      return this.#located.get(record) ?? [];
-    });
+  #add(
+    collection: CollectionDefinition<object>,
+    record: object,
+    isAt: (key: string) => boolean,
+  ): Published | undefined {
+    const found = this.#decode(collection, record);
+    const key = found?.keys.find(isAt);
+    if (found === undefined || key === undefined) return undefined;
+    const { edit } = found;
+    const published = { edit, collection, key };
+    this.#byPlace.set(placeOf(published), published);
+    this.#byId.set(edit.id, [...this.of(edit.id), published]);
+    if (edit.content === null) this.#deletions.add(published);
+    return published;
   }
+
+  #remove(published: Published): void {
+    const { id } = published.edit;
+    const others = this.of(id).filter((each) => each !== published);
+    if (others.length > 0) this.#byId.set(id, others);
+    else this.#byId.delete(id);
+    this.#byPlace.delete(placeOf(published));
+    this.#deletions.delete(published);
+  }
+
+  #decode(collection: CollectionDefinition<object>, record: object) {
+    const source = this.#sources.find((each) => each === collection);
+    if (source !== undefined) {
+      const edit = source.read(record);
+      return edit && { edit, keys: [edit.key] };
+    }
+    const edit = decode(record as EditRecord, this.#kind, this.#sources);
+    return edit && { edit, keys: [usualKey(edit), ownKey(edit)] };
+  }
+}
+
+function placeOf({ collection, key }: Omit<Published, "edit">): string {
+  return `${collection.name}\0${key}`;
 }
 
 /** Successive edits share a key, because the document remembers every key that it ever had. */

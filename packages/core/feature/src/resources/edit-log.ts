@@ -68,6 +68,8 @@ export class EditLog implements Service {
   readonly #heads = new Map<string, Map<string, readonly Edit[]>>();
   /** By digest. An edit takes effect before it is saved, because a full disk must not hold up a withdrawal of access. */
   readonly #unsaved = new Map<string, OwnEdit>();
+  /** The ids of the resources whose edits in the document may differ from their heads. Only these are looked at after a change. */
+  readonly #unsettled = new Set<string>();
   readonly #saving = new SharedWrite(() => this.#save());
   readonly #checks = new WeakMap<Edit, { view: object; problem: Promise<SignatureProblem | undefined> }>();
   readonly #subscriptions = new Subscriptions();
@@ -101,11 +103,17 @@ export class EditLog implements Service {
     });
     this.#accept(this.decodeAll(stored), { isSaved: true });
     this.#accept((this.#options.ownCopy?.() ?? []).flatMap((each) => this.decode(each) ?? []));
-    if (stored.length === 0 && !this.#options.endedWithAuthor) await this.#acceptFormer();
-    const reconcile = () => this.#reconciler.trigger();
+    const reconcile = (ids: readonly string[]) => {
+      for (const id of ids) this.#unsettled.add(id);
+      this.#reconciler.trigger();
+    };
+    this.#document.load();
+    const loaded = this.#document.all().map(({ edit }) => edit);
+    this.#subscriptions.add(this.#document.observe(reconcile));
+    if (stored.length === 0 && !this.#options.endedWithAuthor) await this.#acceptFormer(loaded);
     // The statement that introduces an author may arrive after their edit.
-    this.#subscriptions.add(this.#document.observe(reconcile), trust.observe(reconcile));
-    reconcile();
+    this.#subscriptions.add(trust.observe(() => reconcile([])));
+    reconcile(loaded.map(({ id }) => id));
   }
 
   async stop(): Promise<void> {
@@ -174,7 +182,8 @@ export class EditLog implements Service {
   /** Accepts the document's new edits that it can verify. */
   async adopt(): Promise<void> {
     const unverified: Edit[] = [];
-    for (const edits of Map.groupBy(this.#newEdits(), ({ id }) => id).values()) {
+    const arrived = this.#newAmong([...this.#unsettled].flatMap((id) => this.#publishedOf(id)));
+    for (const edits of Map.groupBy(arrived, ({ id }) => id).values()) {
       const valid: Edit[] = [];
       for (const edit of edits) {
         const isSigned = (await this.problemOf(edit)) === undefined;
@@ -201,19 +210,17 @@ export class EditLog implements Service {
     const edits = await this.signAll(resource, drafts, call);
     endDryRun(call);
     call.beginChange?.();
-    const published = this.#document.all();
-    // A node that was off may have put back an edit that has been replaced. Old records stay, as the history for new nodes.
-    const replaced = published.filter(
-      ({ edit }) =>
-        edits.some(
-          (each) => isSamePart(each, edit) && (hasSeen(each, edit) || this.#unverified.includes(edit)),
-        ) ||
-        (!isFormer(edit) && this.headsOf(edit).some((head) => hasSeen(head, edit))),
-    );
-    const { exists } = this.#options;
-    const obsolete = exists ? published.filter(({ edit }) => !exists(edit.id)) : oldDeletions(published);
+    const replaced = [...new Set([resource.id, ...this.#unsettled])]
+      .flatMap((id) => this.#document.of(id))
+      .filter(
+        ({ edit }) =>
+          this.#isOutdated(edit) ||
+          edits.some(
+            (each) => isSamePart(each, edit) && (hasSeen(each, edit) || this.#unverified.includes(edit)),
+          ),
+      );
     const isEssential = drafts.some(({ rank }) => rank === "cautious");
-    await this.#document.write(edits, [...replaced, ...obsolete], { isEssential });
+    await this.#document.write(edits, [...replaced, ...this.#obsolete(edits)], { isEssential });
     this.#accept(edits);
     // The reconciler tries again, and logs the error.
     await this.#saving.add().catch(() => this.#reconciler.trigger());
@@ -254,7 +261,7 @@ export class EditLog implements Service {
     const [winner] = this.headsOf(edit);
     if (winner !== undefined && winnerFirst(winner, edit) <= 0) return;
     const replaced = this.#document
-      .all()
+      .of(edit.id)
       .filter((each) => isSamePart(each.edit, edit) && hasSeen(edit, each.edit));
     await (isFormer(edit) ? this.#document.putFormer(edit) : this.#document.write([edit], replaced));
     await this.adopt();
@@ -264,13 +271,14 @@ export class EditLog implements Service {
   async dismiss(unverified: Edit): Promise<void> {
     await this.#document.write(
       [],
-      this.#document.all().filter(({ edit }) => edit === unverified),
+      this.#document.of(unverified.id).filter(({ edit }) => edit === unverified),
     );
     await this.adopt();
   }
 
   #order(id: string, { content, heads, part, rank, replaces }: Draft) {
-    const nowMs = Math.floor(this.#context.now());
+    const { nodes, now, random } = this.#context;
+    const nowMs = Math.floor(now());
     // Other nodes may have accepted an unverified edit. But it may be forged, and must not use up the versions.
     const claimed = this.#unverified
       .filter((edit) => isSamePart(edit, { id, part }))
@@ -278,11 +286,10 @@ export class EditLog implements Service {
     const earliest = { cautious: nowMs + CAUTIOUS_LEAD_MS, lowest: 1, usual: nowMs }[rank];
     const version = Math.max(earliest, Math.max(heads[0]?.version ?? 0, ...claimed) + 1);
     // A writer's edit has seen all of that writer's earlier ones, which would end their conflicts.
-    const hasOpenConflict = heads.some(
-      (head) => !replaces.includes(head) && head.lineage?.writer === this.#writer,
-    );
-    if (this.#writer === undefined || hasOpenConflict) this.#writer = newWriter(this.#context.random);
-    const lineage = nextLineage(replaces, { version, writer: this.#writer });
+    const open = heads.filter((head) => !replaces.includes(head));
+    const hasOpenConflict = open.some(({ lineage }) => lineage?.writer === this.#writer);
+    if (this.#writer === undefined || hasOpenConflict) this.#writer = newWriter(random, nodes.self);
+    const lineage = nextLineage(replaces, { version, writer: this.#writer }, open);
     return { part, content, version, lineage, parent: heads[0]?.digest ?? null };
   }
 
@@ -295,15 +302,37 @@ export class EditLog implements Service {
     });
   }
 
+  #publishedOf(id: string): Edit[] {
+    return this.#document.of(id).map(({ edit }) => edit);
+  }
+
   /** Oldest first, so that each enters the history. */
-  #newEdits(): Edit[] {
-    const edits = this.#document.all().map(({ edit }) => edit);
+  #newAmong(edits: readonly Edit[]): Edit[] {
     return edits.filter((edit) => !this.#isKnown(edit)).sort((one, other) => winnerFirst(other, one));
   }
 
+  /** A node that was off may have put back an edit that has been replaced. Old records stay, as the history for new nodes. */
+  #isOutdated(edit: Edit): boolean {
+    return !isFormer(edit) && this.headsOf(edit).some((head) => hasSeen(head, edit));
+  }
+
+  /** What these new edits clear out: the edits of resources that no longer exist, or the deletions beyond the limit. */
+  #obsolete(edits: readonly Edit[]): Published[] {
+    const { exists } = this.#options;
+    if (exists) return this.#document.all().filter(({ edit }) => !exists(edit.id));
+    if (edits.every(({ content }) => content !== null)) return [];
+    const isAlone = ({ edit }: Published) =>
+      this.#publishedOf(edit.id).filter((other) => isSamePart(other, edit)).length === 1;
+    return this.#document
+      .deletions()
+      .filter(isAlone)
+      .sort((one, other) => winnerFirst(one.edit, other.edit))
+      .slice(MAX_PUBLISHED_DELETIONS);
+  }
+
   /** Before this store, a node kept only the digests of some kinds' records. */
-  async #acceptFormer(): Promise<void> {
-    for (const edit of this.#newEdits().filter(isFormer))
+  async #acceptFormer(edits: readonly Edit[]): Promise<void> {
+    for (const edit of this.#newAmong(edits).filter(isFormer))
       if (await this.#context.signatures.wasAccepted(edit.digest)) this.#accept([edit]);
   }
 
@@ -327,6 +356,7 @@ export class EditLog implements Service {
       for (const other of others)
         if (!heads.includes(other)) this.#unsaved.set(other.digest, toOwnEdit(other, false));
       changed.add(edit.id);
+      this.#unsettled.add(edit.id);
       if (!isSaved && others[0] !== undefined && heads.indexOf(others[0]) > 0) overruled.push(others[0]);
     }
     for (const id of changed) this.#options.onChange(id);
@@ -340,40 +370,34 @@ export class EditLog implements Service {
   }
 
   async #writeBack(): Promise<void> {
-    const published = Map.groupBy(this.#document.all(), ({ edit }) => edit.id);
-    for (const id of this.ids()) {
-      for (const heads of this.partsOf(id).values()) {
-        for (const head of heads) {
-          const ofPart = (published.get(id) ?? [])
-            .map(({ edit }) => edit)
-            .filter((edit) => isSamePart(edit, head));
-          const isThere = ofPart.some(
-            (edit) => edit.digest === head.digest && edit.signature === head.signature,
-          );
-          // A lone deletion has nothing to hide. An edit that has just arrived is judged in the next pass.
-          const isNeeded =
-            head.content !== null ||
-            this.#options.exists !== undefined ||
-            ofPart.length > 0 ||
-            heads.length > 1;
-          const isCurrent = ofPart.every((edit) => this.#isKnown(edit) || this.#unverified.includes(edit));
-          if (!isThere && isNeeded && isCurrent && this.headsOf(head).includes(head))
-            await this.#document.writeBack(head);
-        }
+    for (const id of [...this.#unsettled]) {
+      const heads = () => [...this.partsOf(id).values()].flat();
+      for (const head of this.#options.exists?.(id) === false ? [] : heads()) {
+        // An edit that has just arrived is judged in the next pass.
+        const isJudged = this.#publishedOf(id).every(
+          (edit) => !isSamePart(edit, head) || this.#isKnown(edit) || this.#unverified.includes(edit),
+        );
+        if (isJudged && this.#isMissing(head)) await this.#document.writeBack(head);
       }
+      const isSettled =
+        this.#publishedOf(id).every((edit) => this.#isKnown(edit) && !this.#isOutdated(edit)) &&
+        !heads().some((head) => this.#isMissing(head));
+      if (isSettled) this.#unsettled.delete(id);
     }
+  }
+
+  /** Whether the edit is a head that the document needs, and lacks. */
+  #isMissing(head: Edit): boolean {
+    const heads = this.headsOf(head);
+    const ofPart = this.#publishedOf(head.id).filter((edit) => isSamePart(edit, head));
+    const isThere = ofPart.some((edit) => edit.digest === head.digest && edit.signature === head.signature);
+    // A lone deletion has nothing to hide.
+    const isNeeded =
+      head.content !== null || this.#options.exists !== undefined || ofPart.length > 0 || heads.length > 1;
+    return heads.includes(head) && isNeeded && !isThere;
   }
 }
 
 function isSamePart(one: Pick<Edit, "id" | "part">, other: Pick<Edit, "id" | "part">): boolean {
   return one.id === other.id && one.part === other.part;
-}
-
-/** The deletions beyond the limit that are the only edits of their parts. */
-function oldDeletions(published: readonly Published[]): Published[] {
-  const parts = Map.groupBy(published, ({ edit }) => `${edit.id}\0${edit.part}`);
-  return [...parts.values()]
-    .flatMap((ofPart) => (ofPart.length === 1 && ofPart[0]?.edit.content === null ? ofPart : []))
-    .sort((one, other) => winnerFirst(one.edit, other.edit))
-    .slice(MAX_PUBLISHED_DELETIONS);
 }

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { DryRunPassed } from "@pi-controller/procedures";
 import { defineResource } from "@pi-controller/procedures/resource";
 import { defineManifest, writableByOperators } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
 import { ForgedEdits, TestMesh } from "../testing/index.ts";
 import { describeKind } from "../testing/kind-contract.ts";
@@ -179,6 +179,49 @@ describe("after a split", () => {
       ["memo", "created"],
       ["memo-2", "renamed"],
     ]);
+  });
+});
+
+describe("after 40 runs of a peer have edited a resource", () => {
+  async function editInRuns({ mesh, save }: Awaited<ReturnType<typeof start>>, at: string) {
+    for (let run = 1; run <= 40; run++) {
+      await mesh.restart(at);
+      await save(at, `run ${run}`);
+    }
+  }
+
+  it("an edit from the other side of a split is a conflict", async () => {
+    const started = await start();
+    const { conflictsAt, heal, mesh, save } = started;
+    await save("b", "first");
+    mesh.partition(["b"]);
+    await save("b", "lost");
+    await editInRuns(started, "a");
+    await heal();
+    for (const at of "ab")
+      expect(await conflictsAt(at)).toMatchObject([{ lost: { content: { text: "lost" } } }]);
+  });
+
+  it("the edit of a node that was off meanwhile is no conflict", async () => {
+    const started = await start();
+    const { conflictsAt, mesh, save, settle, textAt } = started;
+    await save("b", "first");
+    await mesh.stop("b");
+    await editInRuns(started, "a");
+    await mesh.start("b");
+    await settle();
+    expect([textAt("b"), await conflictsAt("b")]).toEqual(["run 40", []]);
+  });
+
+  it("an earlier conflict of that node is still listed", async () => {
+    const started = await start();
+    const { conflictsAt, heal, mesh, save } = started;
+    mesh.partition(["b"]);
+    await save("a", "lost");
+    await save("b", "won");
+    await heal();
+    await editInRuns(started, "a");
+    expect(await conflictsAt("b")).toMatchObject([{ lost: { content: { text: "lost" } } }]);
   });
 });
 
@@ -430,6 +473,19 @@ it("keeps only the latest deletions in the mesh document", async () => {
   }
   await settle();
   expect(forged.records.all()).toHaveLength(201);
+});
+
+it("looks at as many edits for one change among 100 resources as among 10", async () => {
+  const { featureAt, mesh, save } = await start();
+  const lookups = ["a", "b"].map((at) => vi.spyOn(featureAt(at).store.log, "headsOf"));
+  async function lookupsAmong(count: number): Promise<number[]> {
+    for (let index = 0; index < count; index++) await save("a", "", { name: `n${index}` });
+    for (const lookup of lookups) lookup.mockClear();
+    for (const text of ["one", "two"]) await save("a", text, { name: `new${count}` });
+    await mesh.call(procedures.delete, { name: `new${count}` });
+    return lookups.map(({ mock }) => mock.calls.length);
+  }
+  expect(await lookupsAmong(10)).toEqual(await lookupsAmong(100));
 });
 
 it("stores nothing in a dry run", async () => {

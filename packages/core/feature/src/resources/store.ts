@@ -9,6 +9,7 @@ import { refusalOf } from "../signing.ts";
 import type { Behaviour, ResourceContext, Stored } from "./behaviour.ts";
 import { type Edit, type EditRecord, MAIN, winnerFirst } from "./edit.ts";
 import { type Draft, EditLog } from "./edit-log.ts";
+import { firstFree, NameIndex } from "./name-index.ts";
 import { SecretField } from "./secret-field.ts";
 import { type Contents, SpecFormat, winningContents } from "./spec-format.ts";
 
@@ -38,7 +39,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   readonly #format: SpecFormat<Spec>;
   /** With ids in their references. */
   readonly #byId = new Map<string, Stored<Spec>>();
-  #byName: ReadonlyMap<string, Stored<Spec>> | undefined;
+  readonly #names = new NameIndex();
+  /** The names that deleted resources had last. */
+  readonly #deletedNames = new NameIndex();
   readonly #referrers: ((id: string) => readonly string[])[] = [];
   readonly #changed: Emitter<void>;
   readonly #edits = new SerialQueue({
@@ -80,13 +83,13 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** In order of name. */
   all(): Stored<Spec>[] {
-    return [...this.#index().keys()].flatMap((name) => this.find(name) ?? []);
+    return this.#names.names().flatMap((name) => this.find(name) ?? []);
   }
 
   /** @param name may be left out for a kind without a key */
   find(name = this.kind.kind): Stored<Spec> | undefined {
     // An initial spec can change unnoticed, so such a resource is not cached.
-    const resource = this.behaviour.initial ? this.#read(name) : this.#index().get(name);
+    const resource = this.behaviour.initial ? this.#read(name) : this.#cached(name);
     return resource && !this.#isGone(resource) ? this.#inForce(resource) : undefined;
   }
 
@@ -236,18 +239,15 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** The id of the resource that has this name, or that had it when it was deleted. */
   idOf(name: string): string | undefined {
-    const existing = this.#index().get(name);
-    if (existing !== undefined) return existing.id;
-    return this.deletions()
-      .filter((edit) => edit.name === name)
-      .sort(winnerFirst)[0]?.id;
+    const deletions = this.#deletedNames
+      .namesakes(name)
+      .flatMap((id) => this.log.headsOf({ id, part: MAIN })[0] ?? []);
+    return this.#names.idOf(name) ?? deletions.sort(winnerFirst)[0]?.id;
   }
 
   /** The name under which `find` has it, or that it had when it was deleted. */
   nameOfId(id: string): string {
-    const name = this.log.headsOf({ id, part: MAIN })[0]?.name ?? id;
-    if ((this.#index().get(name)?.id ?? id) === id) return name;
-    return [...this.#index().values()].find((each) => each.id === id)?.name ?? name;
+    return this.#names.nameOf(id) ?? this.log.headsOf({ id, part: MAIN })[0]?.name ?? id;
   }
 
   addReferrer(users: (id: string) => readonly string[]): void {
@@ -321,9 +321,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       return undefined;
     }
     const spec = (await this.behaviour.check?.(wanted, before, call)) ?? wanted;
-    if ((this.#index().get(nameOf(spec))?.id ?? id) !== id)
+    if ((this.#names.idOf(nameOf(spec)) ?? id) !== id)
       throw new MeshError("ALREADY_EXISTS", `${capitalized(this.subjectOf(nameOf(spec)))} already exists`);
-    if (before === undefined && this.all().length >= limit)
+    if (before === undefined && this.#byId.size >= limit && this.all().length >= limit)
       throw new MeshError("RESOURCE_EXHAUSTED", `There can be at most ${limit} ${noun}s`);
     return spec;
   }
@@ -380,7 +380,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       const resource = this.#read(id);
       if (resource === undefined) this.#byId.delete(id);
       else this.#byId.set(id, resource);
-      this.#byName = undefined;
+      const [main] = this.log.headsOf({ id, part: MAIN });
+      this.#names.set(id, resource?.name);
+      this.#deletedNames.set(id, main?.content === null ? main.name : undefined);
     }
     this.#changed.emit();
   }
@@ -414,24 +416,11 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     };
   }
 
-  /** Concurrent edits can give two resources one name. The one with the greater id then gets a number. */
-  #index(): ReadonlyMap<string, Stored<Spec>> {
-    if (this.#byName !== undefined) return this.#byName;
-    const sorted = [...this.#byId.values()].sort(
-      (one, other) => compare(one.name, other.name) || compare(one.id, other.id),
-    );
-    const names = new Set(sorted.map(({ name }) => name));
-    const index = new Map<string, Stored<Spec>>();
-    for (const resource of sorted) {
-      const { name, spec } = resource;
-      const shown = index.has(name) ? firstFree(name, (each) => names.has(each) || index.has(each)) : name;
-      index.set(
-        shown,
-        shown === name ? resource : { ...resource, name: shown, spec: { ...spec, name: shown } },
-      );
-    }
-    this.#byName = index;
-    return index;
+  /** A resource that is shown with a number has it in its spec too. */
+  #cached(name: string): Stored<Spec> | undefined {
+    const resource = this.#byId.get(this.#names.idOf(name) ?? "");
+    if (resource === undefined || resource.name === name) return resource;
+    return { ...resource, name, spec: { ...resource.spec, name } };
   }
 
   #isGone(resource: Stored<Spec>): boolean {
@@ -478,15 +467,4 @@ export function demandAll(requester: Requester, rights: RequiredRights): void {
 
 export function capitalized(phrase: string): string {
   return phrase.charAt(0).toUpperCase() + phrase.slice(1);
-}
-
-/** The name, or else the name with the lowest number that makes it free. */
-function firstFree(name: string, isTaken: (name: string) => boolean): string {
-  let free = name;
-  for (let number = 2; isTaken(free); number++) free = `${name}-${number}`;
-  return free;
-}
-
-function compare(one: string, other: string): number {
-  return Number(one > other) - Number(one < other);
 }

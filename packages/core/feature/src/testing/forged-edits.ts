@@ -22,6 +22,7 @@ export class ForgedEdits {
   }
 
   all(): Edit[] {
+    this.#document.load();
     return this.#document.all().map(({ edit }) => edit);
   }
 
@@ -31,6 +32,7 @@ export class ForgedEdits {
   }
 
   deleteAll(): Promise<void> {
+    this.#document.load();
     return this.#document.write([], this.#document.all());
   }
 

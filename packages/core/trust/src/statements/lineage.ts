@@ -8,7 +8,7 @@ const editShape = { writer: z.string().max(16), version: z.int() };
 export const lineageSchema = z.object({
   /** Random, for one run of the peer that made the edit. */
   writer: editShape.writer,
-  /** A version vector: the last version of each writer that the edit builds on. */
+  /** A version vector: the last version of each recent writer that the edit builds on, and of the earlier writers of each node. */
   seen: z.record(editShape.writer, z.int()),
   /** Edits with this version or a lower one count as replaced, not as concurrent. */
   floor: z.int(),
@@ -31,8 +31,11 @@ export const statementLineageSchema = lineageSchema.extend({
 });
 export type StatementLineage = z.infer<typeof statementLineageSchema>;
 
-/** About 1 kB. The edits of earlier writers are covered by the floor. */
+/** A lineage names this many writers, and as many nodes: about 1 kB for each. */
 const MAX_WRITERS = 32;
+/** A writer starts with the end of its node's id, and this. */
+const NODE_END = ".";
+const NODE_CHARACTERS = 5;
 
 /** Identifies one edit among those of its record. The writer is empty if it has no lineage. */
 export interface Edit {
@@ -53,24 +56,59 @@ export function editOf({ lineage, version }: Versioned): Edit {
 export function hasSeen({ lineage, version }: Versioned, edit: Edit): boolean {
   if (edit.version >= version) return edit.version === version && edit.writer === (lineage?.writer ?? "");
   if (lineage === undefined) return true;
-  return edit.version <= Math.max(lineage.floor, lineage.seen[edit.writer] ?? 0);
+  const { floor, seen } = lineage;
+  return edit.version <= Math.max(floor, seen[edit.writer] ?? 0, seen[nodeOf(edit.writer)] ?? 0);
 }
 
-/** The lineage of an edit that replaces these records. */
-export function nextLineage(replaced: readonly Versioned[], { version, writer }: Edit): Lineage {
-  const seen = new Map<string, number>();
-  for (const [each, last] of replaced.flatMap(({ lineage }) => Object.entries(lineage?.seen ?? {})))
-    seen.set(each, Math.max(last, seen.get(each) ?? 0));
-  const latest = [...seen.set(writer, version)].sort(([, one], [, other]) => other - one);
-  // A forgotten writer raises the floor, or its old edits could be replayed as concurrent ones.
-  const floors = replaced.map((each) => each.lineage?.floor ?? each.version);
-  const floor = Math.max(latest[MAX_WRITERS]?.[1] ?? 0, ...floors);
-  return { writer, seen: Object.fromEntries(latest.slice(0, MAX_WRITERS)), floor };
+/**
+ * The lineage of an edit that replaces these records. Of earlier writers it keeps one version for each node, or their edits could
+ * be replayed as concurrent ones. That hides no conflict, since a node is on only one side of a split.
+ *
+ * @param open the concurrent edits that stay conflicts
+ */
+export function nextLineage(
+  replaced: readonly Versioned[],
+  { version, writer }: Edit,
+  open: readonly Versioned[] = [],
+): Lineage {
+  const all = highestFirst([
+    ...replaced.flatMap(({ lineage }) => Object.entries(lineage?.seen ?? {})),
+    [writer, version],
+  ]);
+  const writers = all.filter(([each]) => !each.endsWith(NODE_END)).slice(0, MAX_WRITERS);
+  const earlier = all
+    .filter((entry) => !writers.includes(entry))
+    .map(([each, last]): Seen => {
+      const lost = open.map(editOf).filter((edit) => nodeOf(edit.writer) === nodeOf(each));
+      return [nodeOf(each), Math.min(last, ...lost.map((edit) => edit.version - 1))];
+    });
+  const nodes = highestFirst(earlier.filter(([node]) => node !== "")).slice(0, MAX_WRITERS);
+  const floor = Math.max(
+    0,
+    ...replaced.map((each) => each.lineage?.floor ?? each.version),
+    ...earlier.flatMap(([node, last]) => (node === "" ? last : [])),
+  );
+  return { writer, seen: Object.fromEntries([...writers, ...nodes]), floor };
 }
 
-/** Creates the id of this run, which no other run has. */
-export function newWriter(random: Random): string {
-  return randomInteger(random, 2 ** 48).toString(36);
+/** Creates the id of this run, which no other run has. @param node without it, the floor covers the run's edits once it is forgotten */
+export function newWriter(random: Random, node?: string): string {
+  const run = randomInteger(random, 2 ** 48).toString(36);
+  return node === undefined ? run : `${node.slice(-NODE_CHARACTERS)}${NODE_END}${run}`;
+}
+
+/** The start of a writer, which stands for all earlier writers of its node. Empty if it names no node. */
+function nodeOf(writer: string): string {
+  return writer.slice(0, writer.lastIndexOf(NODE_END) + 1);
+}
+
+type Seen = readonly [writer: string, version: number];
+
+/** Keeps the highest version of each writer. */
+function highestFirst(entries: readonly Seen[]): Seen[] {
+  return [...new Map(entries.toSorted(([, one], [, other]) => one - other))].sort(
+    ([, one], [, other]) => other - one,
+  );
 }
 
 export function isBounded({ seen }: Lineage): boolean {

@@ -1,7 +1,7 @@
 // Bundles the programs that run as root. Each has its code in one file, which is read once, so a running program never
 // meets the code of another version when the package is upgraded.
 import type { Metafile } from "esbuild";
-import { bundle } from "./bundle.ts";
+import { bundle, sourcesIn } from "./bundle.ts";
 
 const PROGRAMS = {
   // Somebody waits for each start of these two, so they use a compile cache.
@@ -14,9 +14,16 @@ const PROGRAMS = {
   "dma-program": "packages/core/hardware/src/pigpio/dma-program.ts",
 } as const;
 
-/** Makes NAME.mjs for each program. */
-export function buildHelper(directory: string): Promise<Metafile> {
-  return bundle({ entryPoints: PROGRAMS, outdir: directory });
+/**
+ * Makes NAME.mjs for each program.
+ *
+ * @throws Error if a program contains LevelDB, whose addon only the peer can find. The program would fail when it reached that import
+ */
+export async function buildHelper(directory: string): Promise<Metafile> {
+  const metafile = await bundle({ entryPoints: PROGRAMS, outdir: directory });
+  if (sourcesIn(metafile).some((file) => file.includes("/classic-level/")))
+    throw new Error("A program that runs as root imports LevelDB. Use @pi-controller/document/definitions");
+  return metafile;
 }
 
 export async function buildRootProgram(name: keyof typeof PROGRAMS, directory: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { canonicalJson } from "@pi-controller/document";
+import { canonicalJson } from "@pi-controller/document/definitions";
 import * as z from "zod";
 import {
   type AppFile,

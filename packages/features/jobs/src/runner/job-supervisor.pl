@@ -386,7 +386,7 @@ sub type {
 sub read_output {
   my $has_read = 0;
   for my $stream (sort keys %streams) {
-    my $count = sysread $streams{$stream}, my $bytes, $READ_BYTES;
+    my $count = sysread($streams{$stream}, my $bytes, $READ_BYTES);
     if ($count) {
       append_output($stream, $bytes);
       $has_read = 1;

@@ -4,6 +4,7 @@ import type { ClusterView } from "@pi-controller/clusters";
 import type { Device } from "@pi-controller/devices/contract";
 import type { Changes } from "@pi-controller/history/contract";
 import { expect, it } from "vitest";
+import { parse } from "yaml";
 import type { Daemon } from "../support/daemon.ts";
 import { DOCKER_PACKAGES, importBusybox } from "../support/machines/docker.ts";
 import { PORT } from "../support/machines/installed-peer.ts";
@@ -232,8 +233,15 @@ export function itStillWorks(home: () => Home, before: () => Snapshot): void {
     await values("heater").toMatchObject({ on: 1 });
   });
 
-  it("exports the same devices, rules, jobs and apps", async () => {
-    expect(await home().pictl("export")).toBe(before().homeFile);
+  it("exports every section of the earlier export unchanged", async () => {
+    // The last release exported fewer kinds.
+    const exported = parse(await home().pictl("export"));
+    expect(exported).toEqual({ ...exported, ...parse(before().homeFile) });
+  });
+
+  it("changes nothing when its export is applied", async () => {
+    const script = "pictl export > /root/exported.yaml; pictl apply -f /root/exported.yaml";
+    expect(await home().onFirst(script)).toBe("Nothing to change.");
   });
 
   it("runs a command on all nodes", async () => {

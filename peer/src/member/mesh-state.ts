@@ -234,7 +234,9 @@ function createReplication(
   const directory = new NodeDirectory({
     ...component("roster"),
     documents,
+    members: membersOf(trust),
     ownEntryFile: components.ownEntryFile,
+    signer,
   });
   const document = documents.mesh;
   const replicator = new TrustReplicator({

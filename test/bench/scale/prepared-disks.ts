@@ -4,7 +4,7 @@ import { AddressBook } from "@pi-controller/mesh";
 import { EnforcedSettings } from "@pi-controller/pins/testing";
 import { NodeDirectory, selfRegistration } from "@pi-controller/roster";
 import { silentLogger } from "@pi-controller/runtime";
-import { Trust, TrustReplicator } from "@pi-controller/trust";
+import { selfReportSigner, Trust, TrustReplicator } from "@pi-controller/trust";
 import { mergeUpdates } from "yjs";
 import { sealOf } from "../../../peer/src/member/own-seal.ts";
 import { simulatedPi } from "../../simulation/world/compose-peer.ts";
@@ -89,7 +89,12 @@ async function register(world: World, machine: SimulatedMachine, trust: Trust): 
       ...common,
       network,
       documents,
-      directory: new NodeDirectory({ ...common, documents }),
+      directory: new NodeDirectory({
+        ...common,
+        documents,
+        members: { has: (id) => trust.view.members.has(id), observe: (listener) => trust.observe(listener) },
+        signer: selfReportSigner(machine.node.privateKey),
+      }),
       // Its last action is to announce that it has started.
       events: { emit: (type: string) => type === "cluster.node.started" && done.resolve() } as never,
       board: () => simulatedPi(common, machine.boardSeed).detect(),

@@ -3,8 +3,10 @@ import {
   announcementSchema,
   boardRecordSchema,
   nodeDisplayNameSchema,
+  nodeIdSchema,
   nodeRecordSchema,
 } from "@pi-controller/schema";
+import * as z from "zod";
 
 /** Every node, alive or not, until an operator removes it. For the names and labels that are in force, ask `NodeDirectory`. */
 export const nodesCollection = defineCollection({
@@ -18,6 +20,13 @@ export const displayNamesCollection = defineCollection({
   name: "display-names",
   backup: { part: "nodes" },
   schema: nodeDisplayNameSchema,
+});
+
+/** Each peer's signature of its record and its display name. */
+export const proofsCollection = defineCollection({
+  name: "entry-proofs",
+  backup: { omitted: "derived" },
+  schema: z.object({ id: nodeIdSchema, version: z.int(), signature: z.base64url().max(128) }),
 });
 
 /** Each peer's self-description, in the mesh document. Only that peer writes it. */

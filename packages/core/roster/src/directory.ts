@@ -1,10 +1,10 @@
-import { isDeepStrictEqual } from "node:util";
-import type { Documents, Transaction } from "@pi-controller/document";
+import type { Transaction } from "@pi-controller/document";
 import { Emitter, type Logger, type Unsubscribe } from "@pi-controller/runtime";
 import { MAX_LABELS, type NodeId, type NodeRecord, type NodeView } from "@pi-controller/schema";
-import { displayNamesCollection, nodesCollection } from "./collections.ts";
+import { displayNamesCollection, nodesCollection, proofsCollection } from "./collections.ts";
 import { type Entry, type Naming, namingOf, revisionOf, splitLabels, uniqueNodeName } from "./entries.ts";
-import type { EditsPort, OwnEntryFile } from "./ports.ts";
+import type { EditsPort, MembersPort, OwnEntryFile } from "./ports.ts";
+import { SignedEntries, type SignedEntriesComponents } from "./signed-entries.ts";
 
 /** Earlier times come from an unset clock: a Pi without a battery starts in 1970, and would be older than all others. */
 const EARLIEST_TIME = "2025";
@@ -15,33 +15,38 @@ export function namingInForce({ displayName, labelTexts, labels, name }: NamedNo
   return { name, displayName, labels: { ...labels, ...labelTexts } };
 }
 
-export interface NodeDirectoryComponents {
-  readonly documents: Pick<Documents, "mesh">;
+export interface NodeDirectoryComponents extends SignedEntriesComponents {
+  readonly members: Pick<MembersPort, "has" | "observe">;
   readonly logger: Logger;
-  /** Without it, this node keeps its entry only while it runs. */
+  /** Without it, this node has only the document's copy of its entry after a restart. */
   readonly ownEntryFile?: OwnEntryFile | undefined;
 }
 
 /** The names and labels that are in force: each node's entry, with users' signed edits on top. See DESIGN.md. */
 export class NodeDirectory {
+  readonly entries: SignedEntries;
   readonly #components: NodeDirectoryComponents;
   readonly #changed: Emitter<void>;
   #edits: EditsPort | undefined;
-  #own: Entry | undefined;
+  /** Whether several nodes want one name. Which of them gets it depends on who is a member. */
+  #hasNamesakes = false;
   #nodes: ReadonlyMap<NodeId, NamedNode> | undefined;
 
   constructor(components: NodeDirectoryComponents) {
-    const { documents, logger } = components;
+    const { documents, logger, members } = components;
+    this.entries = new SignedEntries(components);
     this.#components = components;
     this.#changed = new Emitter((error) => logger.error({ error }, "A listener for nodes failed"));
     // Before any other listener, so that none reads an outdated list.
-    documents.mesh.collection(nodesCollection).observe(() => this.#invalidate());
-    documents.mesh.collection(displayNamesCollection).observe(() => this.#invalidate());
-  }
-
-  /** This node's entry, once it has stopped taking it from the mesh document. */
-  get own(): Entry | undefined {
-    return this.#own;
+    for (const collection of [nodesCollection, displayNamesCollection, proofsCollection]) {
+      documents.mesh.collection<object>(collection).observe((changes) => {
+        for (const { id } of changes) this.entries.update(id);
+        this.#invalidate();
+      });
+    }
+    members.observe(() => {
+      if (this.#hasNamesakes) this.#invalidate();
+    });
   }
 
   async loadOwn(self: NodeId): Promise<void> {
@@ -51,14 +56,12 @@ export class NodeDirectory {
       return undefined;
     });
     if (entry?.record.id !== self) return;
-    this.#own = entry;
+    this.entries.update(self, entry);
     this.#invalidate();
   }
 
-  async keepOwn(entry: Entry): Promise<void> {
-    const isChanged = !isDeepStrictEqual(entry, this.entryOf(entry.record.id));
-    this.#own = entry;
-    if (isChanged) this.#invalidate();
+  /** Keeps this node's signed entry where a restart finds it, whatever other members write. */
+  async saveOwn(entry: Entry): Promise<void> {
     await this.#components.ownEntryFile?.set(entry);
   }
 
@@ -86,17 +89,9 @@ export class NodeDirectory {
     return transaction.all(nodesCollection).map((record) => this.get(record.id) ?? record);
   }
 
-  entryOf(id: NodeId): Entry | undefined {
-    if (this.#own?.record.id === id) return this.#own;
-    const { mesh } = this.#components.documents;
-    const record = mesh.collection(nodesCollection).get(id);
-    const display = mesh.collection(displayNamesCollection).get(id);
-    return record?.id === id ? { record, ...(display && { display }) } : undefined;
-  }
-
   /** A node's name and labels before any edit. */
   firstOf(id: NodeId): Naming | undefined {
-    const entry = this.entryOf(id);
+    const entry = this.entries.get(id);
     return entry && namingOf(entry);
   }
 
@@ -113,9 +108,11 @@ export class NodeDirectory {
   #index(): ReadonlyMap<NodeId, NamedNode> {
     if (this.#nodes !== undefined) return this.#nodes;
     const published = this.#components.documents.mesh.collection(nodesCollection).all();
-    const ids = new Set([...published, ...(this.#own ? [this.#own.record] : [])].map(({ id }) => id));
+    const displaced = this.entries.displaced().map(({ record }) => record);
+    const ids = new Set([...published, ...displaced].map(({ id }) => id));
     const ranked = [...ids].flatMap((id) => this.#read(id) ?? []);
     const taken = new Set<string>();
+    this.#hasNamesakes = new Set(ranked.map(({ node }) => node.name)).size < ranked.length;
     for (const { node } of ranked.toSorted((one, other) => (one.rank < other.rank ? -1 : 1))) {
       node.name = uniqueNodeName(node.name, node.id, taken);
       taken.add(node.name);
@@ -124,9 +121,9 @@ export class NodeDirectory {
     return this.#nodes;
   }
 
-  /** @returns `rank` puts signed names first, then older entries, and those of an unset clock last */
+  /** @returns `rank` puts names that a user has signed first, then those of members, then older entries, and those of an unset clock last */
   #read(id: NodeId): { readonly node: NamedNode; readonly rank: string } | undefined {
-    const entry = this.entryOf(id);
+    const entry = this.entries.get(id);
     if (entry === undefined) return undefined;
     const { createdAt, name, updatedAt } = entry.record;
     const edited = this.#edits?.find(id);
@@ -142,7 +139,8 @@ export class NodeDirectory {
       ...(displayName !== undefined && { displayName }),
       ...(Object.keys(texts).length > 0 && { labelTexts: texts }),
     };
-    const flags = [edited?.isNameSigned !== true, createdAt < EARLIEST_TIME].map(Number).join("");
+    const isMember = this.#components.members.has(id);
+    const flags = [edited?.isNameSigned !== true, !isMember, createdAt < EARLIEST_TIME].map(Number).join("");
     return { node, rank: `${flags} ${createdAt} ${id}` };
   }
 }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { canonicalJson, type Transaction } from "@pi-controller/document";
+import { type CollectionDefinition, canonicalJson, type Transaction } from "@pi-controller/document";
 import {
   type Labels,
   labelsSchema,
@@ -13,7 +13,7 @@ import {
   toNodeName,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import { displayNamesCollection, nodesCollection } from "./collections.ts";
+import { displayNamesCollection, nodesCollection, proofsCollection } from "./collections.ts";
 import { hostOf, isLoopbackHost } from "./host-address.ts";
 
 const MAX_NAME_LENGTH = 63;
@@ -38,8 +38,12 @@ export function revisionOf(record: Readonly<Record<string, unknown>>): string {
   return createHash("sha256").update(canonicalJson(record)).digest("hex").slice(0, 16);
 }
 
-/** A node's unsigned records in the mesh document. */
-export const entrySchema = z.object({ record: nodeRecordSchema, display: nodeDisplayNameSchema.optional() });
+/** A node's records in the mesh document. */
+export const entrySchema = z.object({
+  record: nodeRecordSchema,
+  display: nodeDisplayNameSchema.optional(),
+  proof: proofsCollection.schema.optional(),
+});
 export type Entry = z.infer<typeof entrySchema>;
 
 export interface Naming {
@@ -62,25 +66,29 @@ export function toEntry(node: Omit<NodeRecord, "labels" | "name">, naming: Namin
   return Object.keys(display).length === 0 ? { record } : { record, display: { id: node.id, ...display } };
 }
 
-export function entryIn(transaction: Transaction, id: NodeId): Entry | undefined {
-  const record = transaction.get(nodesCollection, id);
-  const display = transaction.get(displayNamesCollection, id);
-  return record && { record, ...(display && { display }) };
+export function entryIn(document: Pick<Transaction, "get">, id: NodeId): Entry | undefined {
+  const record = document.get(nodesCollection, id);
+  const display = document.get(displayNamesCollection, id);
+  const proof = document.get(proofsCollection, id);
+  return record && { record, ...(display && { display }), ...(proof && { proof }) };
 }
 
 /** Writes only what differs, because a needless write could win over a concurrent one. */
-export function putEntry(transaction: Transaction, { display, record }: Entry): void {
-  const { id } = record;
-  if (!isDeepStrictEqual(transaction.get(nodesCollection, id), record))
-    transaction.put(nodesCollection, id, record);
-  if (isDeepStrictEqual(transaction.get(displayNamesCollection, id), display)) return;
-  if (display === undefined) transaction.delete(displayNamesCollection, id);
-  else transaction.put(displayNamesCollection, id, display);
+export function putEntry(transaction: Transaction, { display, proof, record }: Entry): void {
+  function put<T extends object>(collection: CollectionDefinition<T>, value: T | undefined): void {
+    if (isDeepStrictEqual(transaction.get(collection, record.id), value)) return;
+    if (value === undefined) transaction.delete(collection, record.id);
+    else transaction.put(collection, record.id, value);
+  }
+  put(nodesCollection, record);
+  put(displayNamesCollection, display);
+  put(proofsCollection, proof);
 }
 
 export function deleteEntry(transaction: Transaction, id: NodeId): void {
   transaction.delete(nodesCollection, id);
   transaction.delete(displayNamesCollection, id);
+  transaction.delete(proofsCollection, id);
 }
 
 /**

@@ -144,9 +144,10 @@ export class NodeRegistry {
     const { directory, documents, events, network } = this.#components;
     const { createdAt, displayName, id, kind } = this.get(network.self);
     this.requireFreeName(naming.name, id);
-    const entry = toEntry({ id, kind, createdAt, updatedAt: this.#now() }, { displayName, ...naming });
-    await directory.keepOwn(entry);
+    const record = { id, kind, createdAt, updatedAt: this.#now() };
+    const entry = directory.entries.sign(toEntry(record, { displayName, ...naming }));
     await documents.mesh.transact((transaction) => putEntry(transaction, entry));
+    await directory.saveOwn(entry);
     const data = { name: naming.name, changed: ["name", "labels"] };
     events.emit("cluster.node.updated", { node: id, data, correlationId });
   }

@@ -133,13 +133,13 @@ describe("a node", () => {
     expect(isStopped).toBe(true);
   });
 
-  it("adds itself again if its entry is removed while it runs", async () => {
+  it("stays listed if its entry is removed while it is a member", async () => {
     const { fixture, one, two } = await mesh(2);
     fixture.hub.partition([[IDS[0]], [IDS[1]]]);
     await fixture.run(60_000);
     expect(one.nodes.get(IDS[1]).value.membership.state).toBe("dead");
     await fixture.finish(one.nodes.forget(IDS[1], context));
-    expect(one.names()).toEqual(["pi-0"]);
+    expect(one.names()).toEqual(["pi-0", "pi-1"]);
     fixture.hub.healAll();
     await fixture.connectAll();
     await fixture.run(10_000);

@@ -1,11 +1,18 @@
 import type { Labels } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import { announcementsCollection, nodesCollection } from "./collections.ts";
+import { deleteEntry, entryIn, putEntry } from "./entries.ts";
 import { Fixture, type FixturePeer } from "./testing/nodes.fixture.ts";
 
 const SETTLE_MS = 10_000;
 const [OTHER, SHED] = ["peer-other", "peer-shed"];
 const LAB = { room: "lab" };
+
+async function writeLabels(fixture: Fixture, writer: FixturePeer, labels: Labels): Promise<void> {
+  const entries = writer.documents.mesh.collection(nodesCollection);
+  await fixture.finish(entries.put(SHED, { ...(entries.get(SHED) ?? expect.fail("No entry")), labels }));
+  await fixture.run(SETTLE_MS);
+}
 
 async function start() {
   const fixture = new Fixture();
@@ -13,12 +20,7 @@ async function start() {
   const shed = await fixture.add(SHED, { name: "shed", firstLabels: LAB });
   await fixture.connectAll();
   await fixture.run(SETTLE_MS);
-  async function writeEntry(labels: Labels): Promise<void> {
-    const entries = other.documents.mesh.collection(nodesCollection);
-    const entry = entries.get(SHED);
-    if (entry !== undefined) await fixture.finish(entries.put(SHED, { ...entry, labels }));
-    await fixture.run(SETTLE_MS);
-  }
+  const writeEntry = (labels: Labels) => writeLabels(fixture, other, labels);
   async function restart({ disk }: FixturePeer): Promise<FixturePeer> {
     fixture.hub.kill(SHED);
     disk.kill();
@@ -42,26 +44,69 @@ it("a node never acts on labels that another member writes into its entry, and r
   expect(labelsAt(other)).toEqual(LAB);
 });
 
-it("a node repairs an entry that was changed while it was off", async () => {
-  const { fixture, other, restart, shed, writeEntry } = await start();
+it("no node acts on labels that a member writes into the entry of a node that is off", async () => {
+  const { fixture, other, writeEntry } = await start();
   fixture.hub.kill(SHED);
+  const seen: Labels[] = [];
+  other.nodes.observe(() => void seen.push(labelsAt(other)));
   await writeEntry({ room: "forged" });
-  await restart(shed);
-  expect(labelsAt(other)).toEqual(LAB);
+  expect(new Set(seen.map(({ room }) => room))).toEqual(new Set(["lab"]));
+  expect(other.documents.mesh.collection(nodesCollection).get(SHED)?.labels).toEqual(LAB);
 });
 
+it("a node that joins later gets the signed entry that a member has deleted", async () => {
+  const { fixture, other } = await start();
+  fixture.hub.kill(SHED);
+  await fixture.finish(other.documents.mesh.transact((transaction) => deleteEntry(transaction, SHED)));
+  const late = await fixture.add("peer-late");
+  await fixture.connectAll();
+  await fixture.run(SETTLE_MS);
+  expect(labelsAt(late)).toEqual(LAB);
+});
+
+it("a member cannot bring back an entry that its node has replaced", async () => {
+  const { fixture, other, shed } = await start();
+  const { mesh } = other.documents;
+  const older = await fixture.finish(mesh.transact((transaction) => entryIn(transaction, SHED)));
+  await fixture.finish(shed.nodes.describeSelf({ name: "barn", labels: {} }, { correlationId: "restore" }));
+  await fixture.run(SETTLE_MS);
+  fixture.hub.kill(SHED);
+  await fixture.finish(mesh.transact((transaction) => older && putEntry(transaction, older)));
+  expect(other.nodes.get(SHED).value.name).toBe("barn");
+});
+
+it.each(["manual", "peer"] as const)(
+  "an older %s entry of no member does not take a member's name",
+  async (kind) => {
+    const { fixture, other } = await start();
+    const time = "2025-01-01T00:00:00Z";
+    const record = { id: "planted-entry", kind, name: "shed", labels: {}, createdAt: time, updatedAt: time };
+    await fixture.finish(other.documents.mesh.collection(nodesCollection).put(record.id, record));
+    expect(other.nodes.get(SHED).value.name).toBe("shed");
+  },
+);
+
 it("an upgraded node takes changes of its entry only until the last node is upgraded", async () => {
-  const { fixture, other, restart, shed, writeEntry } = await start();
-  const announcements = other.documents.mesh.collection(announcementsCollection);
-  const late = { id: "peer-late", addresses: [], apiUrls: [], version: "0.4.0" };
-  await fixture.finish(announcements.put(late.id, late));
+  const fixture = new Fixture();
+  const outdated = (id: string) => ({ id, addresses: [], apiUrls: [], version: "0.4.0" });
+  // What the shed has stored under 0.4.0.
+  const old = await fixture.add(SHED);
+  await fixture.finish(old.registration.stop());
+  for (const id of [SHED, OTHER])
+    await fixture.finish(old.documents.mesh.collection(announcementsCollection).put(id, outdated(id)));
   await fixture.run(SETTLE_MS);
-  fixture.loseOwnEntry(shed);
-  const upgraded = await restart(shed);
-  await writeEntry({ room: "cellar" });
-  await fixture.finish(announcements.put(late.id, { ...late, protocol: announcements.get(OTHER)?.protocol }));
+  fixture.hub.kill(SHED);
+  old.disk.kill();
+  fixture.peers.pop();
+  const upgraded = await fixture.add(SHED, { disk: old.disk });
+  const third = await fixture.add("peer-third");
+  await fixture.connectAll();
   await fixture.run(SETTLE_MS);
-  await writeEntry({ room: "forged" });
+  await writeLabels(fixture, third, { room: "cellar" });
+  const other = await fixture.add(OTHER);
+  await fixture.connectAll();
+  await fixture.run(SETTLE_MS);
+  await writeLabels(fixture, third, { room: "forged" });
   expect([other, upgraded].map(labelsAt)).toEqual([{ room: "cellar" }, { room: "cellar" }]);
 });
 

@@ -67,7 +67,7 @@ export interface SelfRegistrationOptions {
   readonly keysInTpm?: boolean;
 }
 
-/** Creates the service that keeps this node's roster entry, announcement and board up to date in the documents. */
+/** Creates the service that keeps this node's roster entry, announcement and board up to date in the documents, and repairs the entries that other peers have signed. */
 export function selfRegistration(
   components: SelfRegistrationComponents,
   options: SelfRegistrationOptions,
@@ -104,14 +104,14 @@ class SelfRegistration implements Service {
       directory.observe(() => this.#schedule()),
       // After a start from an old copy of the card, a lost announcement can win over this run's.
       documents.mesh.collection(announcementsCollection).observe((changes) => {
-        if (directory.own === undefined || changes.some(({ id }) => id === network.self)) this.#schedule();
+        if (!this.#hasSigned() || changes.some(({ id }) => id === network.self)) this.#schedule();
       }),
       network.observe((event) => {
         if (event.kind === "addresses-changed") this.#schedule();
       }),
     );
     if (this.#options.isAlone?.() === true) this.#isCaughtUp = true;
-    else if (directory.own === undefined) void documents.synced.then(() => this.#onSynced());
+    else if (!this.#hasSigned()) void documents.synced.then(() => this.#onSynced());
     this.#enqueue(() => this.#publishBoard());
     if (this.#ownRecord() === undefined && this.#options.isAlone?.() !== true)
       this.#enqueue(() => this.#waitForRoster());
@@ -178,25 +178,30 @@ class SelfRegistration implements Service {
 
   async #correct(): Promise<void> {
     const { directory, documents, events, logger, network } = this.#components;
+    const { entries } = directory;
     // One transaction, so that a node that adds itself is never listed without its addresses.
     const { entry, isAdded, isFinal } = await documents.mesh.transact((transaction) => {
       this.#announce(transaction);
       const found = entryIn(transaction, network.self);
-      const wanted = directory.own ?? this.#withFirstLabels(found ?? this.#newEntry(transaction));
-      putEntry(transaction, wanted);
-      return { entry: wanted, isAdded: found === undefined, isFinal: this.#isEntryFinal(transaction) };
+      const own =
+        entries.signedBy(network.self) ?? this.#withFirstLabels(found ?? this.#newEntry(transaction));
+      const isFinal = this.#isEntryFinal(transaction);
+      const wanted = isFinal ? entries.sign(own) : own;
+      for (const each of entries.displaced()) putEntry(transaction, each);
+      if (!this.#hasSigned()) putEntry(transaction, wanted);
+      return { entry: wanted, isAdded: found === undefined, isFinal };
     });
     if (isAdded) {
       const { id, name, kind } = entry.record;
       logger.info({ node: id, nodeName: name }, "Added this node to the list of nodes");
       events.emit("cluster.node.added", { node: id, data: { name, kind } });
     }
-    if (isFinal && directory.own === undefined) await directory.keepOwn(entry);
+    if (isFinal) await directory.saveOwn(entry);
   }
 
   /** In 0.4.0 and earlier, an edit changed the entry itself. One may still arrive while any node has such a release. */
   #isEntryFinal(transaction: Transaction): boolean {
-    if (!this.#isCaughtUp || this.#components.directory.own !== undefined) return false;
+    if (!this.#isCaughtUp || this.#hasSigned()) return false;
     return this.#firstLabels !== undefined || !transaction.all(announcementsCollection).some(isOutdated);
   }
 
@@ -247,6 +252,11 @@ class SelfRegistration implements Service {
     const boards = documents.own.collection(boardsCollection);
     if (isDeepStrictEqual(boards.get(network.self)?.board, board)) return;
     await boards.put(network.self, { id: network.self, board, detectedAt: this.#now() });
+  }
+
+  #hasSigned(): boolean {
+    const { directory, network } = this.#components;
+    return directory.entries.signedBy(network.self) !== undefined;
   }
 
   #ownRecord(): NodeRecord | undefined {

@@ -1,4 +1,5 @@
 // The real roster over a test mesh's documents and liveness.
+import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { MeshNodes } from "@pi-controller/procedures";
 import {
   announcementsCollection,
@@ -71,14 +72,15 @@ interface RosterComponents extends Pick<NodesComponents, "clock" | "documents" |
 
 export function createTestRoster(components: RosterComponents, self: TestNode): NodeUseCases {
   const { clock, membership, nodeOf, stateSinceMs } = components;
-  const directory = new NodeDirectory(components);
+  const members = { has: (id: NodeId) => membership.all().includes(id), observe: () => () => {} };
+  const directory = new NodeDirectory({ ...components, members, signer: simulatedSigner(self.id) });
   const received = (sample: MetricsSample | undefined) =>
     sample && { sample, receivedAtMs: clock.monotonic() };
   return createNodes(
     {
       ...components,
       directory,
-      members: { has: (id) => membership.all().includes(id) },
+      members,
       membership: {
         localHealth: () => 0,
         isRemote: (id) => siteOf(directory.get(id)) !== siteOf(directory.get(self.id)),

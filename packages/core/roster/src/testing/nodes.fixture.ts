@@ -120,7 +120,7 @@ async function startPeer(
     read: async () => ownEntries.get(disk),
     set: async (entry: Entry) => void ownEntries.set(disk, entry),
   };
-  const directory = new NodeDirectory({ documents, logger, ownEntryFile });
+  const directory = new NodeDirectory({ documents, logger, members, ownEntryFile, signer });
   const roster = createRoster(
     { directory, documents, members, membership, addressBook, metrics, logger },
     { self: id },
@@ -199,11 +199,6 @@ export class Fixture {
     this.peers.push(peer);
     await this.run(50);
     return peer;
-  }
-
-  /** Gives a peer the data of a release that kept no own entry. */
-  loseOwnEntry({ disk }: FixturePeer): void {
-    ownEntries.delete(disk);
   }
 
   /** Connects everyone with everyone. */

@@ -1,5 +1,5 @@
 // The features for everyday use: sensors, devices, and what is built on them.
-import { formerRulesOf } from "@pi-controller/access";
+import { lastingRulesOf } from "@pi-controller/access";
 
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
@@ -18,7 +18,7 @@ import {
   rulesFeature,
 } from "@pi-controller/rules";
 import { createRule, updateRule } from "@pi-controller/rules/contract";
-import type { Access } from "@pi-controller/schema";
+import { rulesAllow } from "@pi-controller/schema";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { TemplatesFeature, TemplatesPorts } from "@pi-controller/templates";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
@@ -84,7 +84,7 @@ export function createHomeFeatures(
     rulesStarted: () => rules.started(),
     catchUpOnTemplate: (name) => templates.catchUp(name),
     alarms: () => rules.alarms,
-    userMay: (userId, access) => isRetired(member, userId) || userMay(member, userId, access),
+    userMay: (userId, access) => rulesAllow(lastingRulesOf(member.trust.view, userId), access),
     ruleUses: () => rules.uses(),
     rules: {
       blocks: (removedNode) => rules.blocks(removedNode),
@@ -181,13 +181,4 @@ function isRetired({ trust }: Member, userId: string): boolean {
 
 function isActiveUser({ trust }: Member, id: string): boolean {
   return trust.view.users.get(id)?.disabled === false;
-}
-
-/** Includes the rights that were withdrawn in good order. */
-function userMay(member: Member, userId: string, access: Access): boolean {
-  const { authorize, intents } = member.security.useCases;
-  const user = intents.recallUser(userId);
-  if (user === undefined) return false;
-  if (authorize(user, access) === undefined) return true;
-  return authorize({ ...user, rules: formerRulesOf(member.trust.view, userId) }, access) === undefined;
 }

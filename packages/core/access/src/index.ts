@@ -36,7 +36,7 @@ export { createEvidence } from "./tokens/evidence.ts";
 export { type ExpiryWarning, ExpiryWarnings } from "./tokens/expiry-warnings.ts";
 export { type IntentClaims, readClaims } from "./tokens/intent-claims.ts";
 export { firstIntents, Intents } from "./tokens/intents.ts";
-export { formerRulesOf, listsInUse } from "./tokens/kept-signatures.ts";
+export { lastingRulesOf, listsInUse } from "./tokens/kept-signatures.ts";
 export { TerminalLogins } from "./tokens/terminal-logins.ts";
 export { keepSignatures, type ValidSignatures } from "./tokens/withdrawal.ts";
 export type { SecurityUseCases } from "./use-cases.ts";

@@ -1,6 +1,9 @@
 import { decodeJwt } from "jose/jwt/decode";
 import * as z from "zod";
 
+/** A user can list any text as a kept signature. A longer id would not fit into the list that their removal has to publish. */
+const credentialId = z.string().max(64);
+
 const claimsSchema = z.object({
   /** The mesh's id. */
   iss: z.string(),
@@ -12,9 +15,9 @@ const claimsSchema = z.object({
   node: z.string(),
   /** The kind of login, and its id. */
   via: z.string(),
-  cred: z.string(),
+  cred: credentialId,
   /** The id of the OpenID provider and its ID token, for such a login. */
-  provider: z.string().optional(),
+  provider: credentialId.optional(),
   idToken: z.string().optional(),
   digest: z.string(),
 });

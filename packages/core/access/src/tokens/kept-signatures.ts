@@ -74,6 +74,13 @@ export function formerRulesOf(view: TrustView, userId: string): Rule[] {
     .flatMap(({ rules }) => rules ?? []);
 }
 
+/** The rights of a user's formulas: those that the user has, or had until they were withdrawn in good order. */
+export function lastingRulesOf(view: TrustView, userId: string): Rule[] {
+  const user = view.users.get(userId);
+  const present = user?.disabled === false ? effectiveRules(user.roles, view, null) : [];
+  return [...present, ...formerRulesOf(view, userId)];
+}
+
 /**
  * The ids of the lists that must not expire.
  *

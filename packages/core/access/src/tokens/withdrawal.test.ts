@@ -1,14 +1,16 @@
 import { hash } from "node:crypto";
 import { type Access, DAY_MS, type Rule, rulesAllow, type UserChange } from "@pi-controller/schema";
-import { SIGNATURES_PER_LIST } from "@pi-controller/trust";
+import { newTokenId, SIGNATURES_PER_LIST } from "@pi-controller/trust";
 import { endGrants } from "@pi-controller/trust/ended-grants";
 import { TEST_PASSWORD, testMesh } from "@pi-controller/trust/testing";
+import { decodeJwt } from "jose/jwt/decode";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Acting, PresentedCredentials } from "../caller.ts";
 import { acting, origin } from "../testing/logins.ts";
 import { as, startSide } from "../users/users.fixture.ts";
 import { Intents, lastingSigner } from "./intents.ts";
-import { formerRulesOf, hashOf, listsInUse } from "./kept-signatures.ts";
+import { formerRulesOf, hashOf, lastingRulesOf, listsInUse } from "./kept-signatures.ts";
+import { keepSignatures } from "./withdrawal.ts";
 
 const digest = hash("sha256", "protect the boiler");
 const password = TEST_PASSWORD;
@@ -257,4 +259,33 @@ describe("the lists", () => {
     expect(rulesAllow(formerRulesOf(trust.view, id), LAMP)).toBe(true);
     expect(listsInUse(trust.view, [], (user) => user === id)).toHaveLength(1);
   });
+});
+
+describe("the formulas of a user who is removed in good order", () => {
+  it("keep that user's rights", async () => {
+    const { ada, id, trust, users } = await setUp();
+    await users.remove(id, { password }, ada);
+    expect(rulesAllow(lastingRulesOf(trust.view, id), LAMP)).toBe(true);
+  });
+
+  it("do not get back a right that was withdrawn after a theft", async () => {
+    const { ada, id, trust, users } = await setUp();
+    await users.putRole("helper", { rules: [READ_RULE], password }, { ...ada, stolen: true });
+    await users.remove(id, { password }, { ...ada, stolen: false });
+    const rules = lastingRulesOf(trust.view, id);
+    expect([rulesAllow(rules, READ), rulesAllow(rules, LAMP)]).toEqual([true, false]);
+  });
+});
+
+it("a user cannot prevent a withdrawal by listing a signature with an over-long credential", async () => {
+  const { byToken, id: author, logins, mesh, trust } = await setUp();
+  const key = await logins.keyring.unlockUser({ id: author }, password);
+  const [header, , mark] = byToken.split(".");
+  const claims = { ...decodeJwt(byToken), cred: "x".repeat(65) };
+  const signature = [header, Buffer.from(JSON.stringify(claims)).toString("base64url"), mark].join(".");
+  const list = { id: newTokenId(), author, rules: null, scope: null, hashes: [hashOf(signature)] };
+  const expiresAt = new Date(trust.now() + DAY_MS).toISOString();
+  await trust.publish([trust.sign({ kind: "kept-signatures", ...list, expiresAt, revoked: false }, [key])]);
+  const components = { trust, validSignatures: async () => [signature] };
+  await expect(keepSignatures(components, { users: [author] }, mesh.authority)).resolves.toHaveLength(1);
 });

@@ -38,7 +38,7 @@ export interface SignedRecord extends Signed {
   readonly problem: SignatureProblem | undefined;
   /** Whether this node acts on the record. */
   readonly isInEffect: boolean;
-  /** Whether this node has ever verified all that `renew` would sign. By default, whether it has accepted `digest`. */
+  /** Whether this node has ever verified all that `keep` would sign. By default, whether it has accepted `digest`. */
   readonly wasVerified?: boolean;
   /**
    * True for history, such as a replaced revision or a deletion that has been carried out. Its signature is kept
@@ -52,7 +52,7 @@ export interface SignedRecord extends Signed {
    *
    * @throws MeshError PERMISSION_DENIED if the caller lacks a right, or their login cannot sign
    */
-  renew(call: CallContext): Promise<void>;
+  keep(call: CallContext): Promise<void>;
   /**
    * Deletes what the record stands for, through the feature's own procedure and with the caller's rights. A record that has
    * not taken effect may be discarded instead. Omitted for an earlier revision, and for a deletion that is in effect.
@@ -68,4 +68,6 @@ export interface SignedRecordSource {
   /** Identifies it in the API and in `pictl security signatures`, such as `power-protection`, so it must never change. */
   readonly kind: string;
   list(): Promise<readonly SignedRecord[]>;
+  /** Whether a record has arrived that this node cannot verify. It costs nothing, unlike `list`. */
+  hasUnverified?(): boolean;
 }

@@ -4,7 +4,7 @@ import { memoryCollection } from "@pi-controller/document/simulated";
 import { seededRandom, silentLogger, systemClock } from "@pi-controller/runtime";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
-import { type LapsePolicy, SignedCollection } from "./signed-collection.ts";
+import { type ReviewPolicy, SignedCollection } from "./signed-collection.ts";
 import { TestSignatures } from "./testing/index.ts";
 
 const collection = defineCollection({
@@ -15,7 +15,7 @@ const collection = defineCollection({
 type Note = z.infer<typeof collection.schema>;
 const milk = { name: "shopping", text: "milk" };
 
-function createMesh(whenLapsed: LapsePolicy) {
+function createMesh(inReview: ReviewPolicy) {
   const users = new TestSignatures();
   const records = memoryCollection<Note>();
   async function join() {
@@ -33,7 +33,7 @@ function createMesh(whenLapsed: LapsePolicy) {
       {
         kind: "note",
         collection,
-        whenLapsed,
+        inReview,
         digestOf: ({ name, text }) => hash("sha256", `${name}\n${text}`),
         parse: (record) => (record.text === "" ? undefined : record),
         keyOf: ({ name }) => name,
@@ -52,13 +52,12 @@ const texts = async (notes: SignedCollection<Note>) => (await notes.read()).inEf
 
 describe("SignedCollection", () => {
   it.each([
-    { whenLapsed: "ends", before: [], after: [] },
-    { whenLapsed: "persists", before: ["milk"], after: [] },
-    { whenLapsed: "restricts", before: ["milk"], after: ["milk"] },
+    { inReview: "ends", before: [], after: [] },
+    { inReview: "persists", before: ["milk"], after: [] },
   ] as const)(
-    "applies the policy $whenLapsed to the record of a removed user",
-    async ({ after, before, whenLapsed }) => {
-      const { ada, join, users } = createMesh(whenLapsed);
+    "applies the policy $inReview to a record that is under review",
+    async ({ after, before, inReview }) => {
+      const { ada, join, users } = createMesh(inReview);
       const early = await join();
       await early.put(milk, ada);
       users.setProblem("ada", "user-removed");
@@ -97,24 +96,15 @@ describe("SignedCollection", () => {
     expect(await notes.read()).toMatchObject({ inEffect: [], ignored: [{ text: "beer" }] });
   });
 
-  it("counts a lapsed restriction as verified, but not a forged one", async () => {
-    const { ada, join, records, users } = createMesh("restricts");
-    const notes = await join();
-    await notes.put(milk, ada);
-    await records.put("other", { name: "other", text: "beer", signature: "forged" });
-    users.setProblem("ada", "user-removed");
-    expect(await notes.verified()).toMatchObject([milk]);
-  });
-
   it("ignores a copy of a record under another key", async () => {
-    const { ada, join, records } = createMesh("restricts");
+    const { ada, join, records } = createMesh("persists");
     const notes = await join();
     await records.put("other", await notes.sign(milk, ada));
     expect([await texts(notes), await notes.get("other")]).toEqual([[], undefined]);
   });
 
   it("stores nothing for a signer without the right", async () => {
-    const { ada, join, records, users } = createMesh("restricts");
+    const { ada, join, records, users } = createMesh("persists");
     users.setRights("ada", () => false);
     await expect((await join()).put(milk, ada)).rejects.toThrow("You need the right to update shopping");
     expect(records.all()).toEqual([]);
@@ -130,18 +120,18 @@ describe("SignedCollection", () => {
     expect(verify).not.toHaveBeenCalled();
   });
 
-  it("puts a lapsed record back into effect when another user renews it", async () => {
+  it("puts a record that is under review back into effect when another user keeps it", async () => {
     const { ada, join, users } = createMesh("ends");
     const notes = await join();
     await notes.put(milk, ada);
     users.setProblem("ada", "user-removed");
-    const [lapsed] = await notes.list();
-    expect(lapsed).toMatchObject({
+    const [reviewed] = await notes.list();
+    expect(reviewed).toMatchObject({
       description: "Note shopping",
       problem: "user-removed",
       isInEffect: false,
     });
-    await lapsed?.renew(users.signer("grace"));
+    await reviewed?.keep(users.signer("grace"));
     expect(await texts(await join())).toEqual(["milk"]);
   });
 
@@ -155,13 +145,13 @@ describe("SignedCollection", () => {
     expect(records.all()).toEqual([]);
   });
 
-  it("does not bring back a record that was deleted before its renewal", async () => {
+  it("does not bring back a record that was deleted before it was kept", async () => {
     const { ada, join, records } = createMesh("persists");
     const notes = await join();
     await notes.put(milk, ada);
     const [listed] = await notes.list();
     await notes.delete("shopping");
-    await listed?.renew(ada);
+    await listed?.keep(ada);
     expect(records.all()).toEqual([]);
   });
 });

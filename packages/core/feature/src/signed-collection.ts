@@ -37,9 +37,8 @@ export interface SignedCollectionComponents {
  *
  * - `ends`: no node acts on it. For records that make nodes install or run something new.
  * - `persists`: nodes that have accepted it keep it, and others ignore it. For settings whose loss would break the mesh.
- * - `restricts`: every node acts on it. For records that only forbid something, where ignoring one is the greater danger.
  */
-export type LapsePolicy = "ends" | "persists" | "restricts";
+export type ReviewPolicy = "ends" | "persists";
 
 /** About 30 ms on a Pi. Any member can write many records, and they must not block the event loop. */
 const VERIFIED_PER_TURN = 50;
@@ -54,7 +53,7 @@ export interface SignedCollectionOptions<Stored extends { readonly signature: st
   /** See `SignedRecordSource.kind`. */
   readonly kind: string;
   readonly collection: CollectionDefinition<Stored>;
-  readonly whenLapsed: LapsePolicy;
+  readonly inReview: ReviewPolicy;
   /** The SHA-256 that the user signs, in hexadecimal. It must differ from those of other collections, and never change. */
   readonly digestOf: (record: Unsigned<Stored>) => string;
   /** Called once for each record, which is not verified yet. @returns undefined if it is malformed */
@@ -156,16 +155,6 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
     return { inEffect, ignored };
   }
 
-  /** The values in effect that this node has ever found validly signed. Only these belong in a backup, since a restore signs them. */
-  async verified(): Promise<Value[]> {
-    const values: Value[] = [];
-    for (const entry of this.#entries()) {
-      if ((await this.#isInEffect(entry)) && (await this.#components.signatures.wasAccepted(entry.digest)))
-        values.push(entry.value);
-    }
-    return values;
-  }
-
   /** @returns undefined if there is no such record, or it is not in effect */
   async get(key: string): Promise<Value | undefined> {
     const entry = this.#entryOf(this.#records.get(key));
@@ -199,16 +188,12 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   }
 
   /** Signs a value's record again as the caller, unless it has changed since it was read. @throws MeshError as `put` */
-  async renew(value: Value, signer: Signer): Promise<void> {
+  async #keep(value: Value, signer: Signer): Promise<void> {
     const entry = this.#currentEntryOf(value);
     if (entry === undefined) return;
     const { signature, ...unsigned } = entry.record;
-    const renewed = await this.sign(unsigned, signer);
-    if (this.#records.get(entry.key)?.signature === signature) await this.storeRenewed(entry.key, renewed);
-  }
-
-  protected storeRenewed(key: string, record: Stored): Promise<void> {
-    return this.#records.put(key, record);
+    const kept = await this.sign(unsigned, signer);
+    if (this.#records.get(entry.key)?.signature === signature) await this.#records.put(entry.key, kept);
   }
 
   /**
@@ -243,7 +228,7 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
         problem,
         isInEffect,
         isObsolete: (await isObsolete?.(value, all)) ?? false,
-        renew: (call) => this.renew(value, call),
+        keep: (call) => this.#keep(value, call),
         remove: isForged ? discard : (removerOf?.(value, all) ?? discard),
       });
     }
@@ -295,10 +280,13 @@ export class SignedCollection<Stored extends { readonly signature: string }, Val
   }
 
   async #isInEffect(entry: Entry<Stored, Value>): Promise<boolean> {
-    const { whenLapsed } = this.#options;
     // Checking this first also avoids verifying every record at startup.
-    if (whenLapsed !== "ends" && (await this.#components.signatures.wasAccepted(entry.digest))) return true;
-    return (await this.#verify(entry)) === undefined || whenLapsed === "restricts";
+    if (
+      this.#options.inReview === "persists" &&
+      (await this.#components.signatures.wasAccepted(entry.digest))
+    )
+      return true;
+    return (await this.#verify(entry)) === undefined;
   }
 
   async #sign(unsigned: Unsigned<Stored>, signer: Signer): Promise<Entry<Stored, Value>> {

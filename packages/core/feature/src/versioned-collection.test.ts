@@ -141,7 +141,7 @@ describe("a renewed signature", () => {
     await set("a", "red");
     mesh.partition(["b"]);
     mesh.users.removeAsStolen("ada");
-    await (await list("a"))[0]?.renew(mesh.caller({ user: "bea" }));
+    await (await list("a"))[0]?.keep(mesh.caller({ user: "bea" }));
     const renewed = document.get(KEY);
     await settle();
     // This makes b write its copy back, later than the renewal.
@@ -158,7 +158,7 @@ describe("a renewed signature", () => {
     await set("a", "red");
     const [listed] = await list("a");
     const newer = await set("a", "green");
-    await listed?.renew(mesh.caller({ user: "bea" }));
+    await listed?.keep(mesh.caller({ user: "bea" }));
     expect(document.get(KEY)).toEqual(newer);
   });
 });
@@ -172,10 +172,10 @@ describe("a forgery with the highest version", () => {
     expect(own("b")?.colour).toBe("green");
   });
 
-  it("cannot be renewed", async () => {
+  it("cannot be kept", async () => {
     const { forge, list, mesh } = await startMesh("a");
     await forge(Number.MAX_SAFE_INTEGER);
-    await expect((await list("a"))[0]?.renew(mesh.caller())).rejects.toThrow("version is so high");
+    await expect((await list("a"))[0]?.keep(mesh.caller())).rejects.toThrow("version is so high");
   });
 
   it("is removed without the genuine setting", async () => {

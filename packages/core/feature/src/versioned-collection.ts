@@ -302,7 +302,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     await this.#options.onReconciled?.();
   }
 
-  /** Where the document and the own copy differ only in the signature, as after a renewal, gives both the valid one. */
+  /** Where the document and the own copy differ only in the signature, as after a review, gives both the valid one. */
   async reconcileSignatures(): Promise<void> {
     const { copy, keyOf } = this.#options;
     for (const own of copy.all()) {
@@ -361,7 +361,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
         problem,
         isInEffect: isAccepted || (restricts?.(record) ?? false),
         isObsolete: isDeletion(record) && !hasOwnSetting,
-        renew: (call) => this.#renew(record, call),
+        keep: (call) => this.#signAgain(record, call),
         remove: (isRemovable ? removerOf(record) : undefined) ?? discard,
       },
     ];
@@ -375,7 +375,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     await this.publish(key);
   }
 
-  async #renew(record: Stored, signer: Signer): Promise<void> {
+  async #signAgain(record: Stored, signer: Signer): Promise<void> {
     const { copy, keyOf } = this.#options;
     const key = keyOf(record);
     const isUnverified = () => this.unverifiedAt(key) === record;
@@ -385,13 +385,13 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
         "This record's version is so high that no change could replace it. Remove it instead",
       );
     }
-    const renewed = await this.#sign(record, signer);
-    if (isUnverified()) await this.keep(renewed);
+    const signed = await this.#sign(record, signer);
+    if (isUnverified()) await this.keep(signed);
     const own = copy.get(key);
     if (own === undefined || this.#digestOf(own) !== this.#digestOf(record)) return;
     // The document goes first, because a valid signature there would replace the new one in the own copy.
-    await this.#document.put(key, { ...own, lineage: renewed.lineage, signature: renewed.signature });
-    await this.#resign(record, renewed);
+    await this.#document.put(key, { ...own, lineage: signed.lineage, signature: signed.signature });
+    await this.#resign(record, signed);
   }
 
   async #discard(record: Stored, { requester }: CallContext): Promise<void> {

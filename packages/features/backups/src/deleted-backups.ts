@@ -78,7 +78,7 @@ export class DeletedBackups {
     this.deletions = new SignedCollection(components, {
       kind: "backup-deletion",
       collection: deletionsCollection,
-      whenLapsed: "persists",
+      inReview: "persists",
       digestOf,
       parse: (deletion) => deletion,
       keyOf: ({ id }) => id,

@@ -56,7 +56,7 @@ export function createRemovalNotices(
   return new SignedCollection(components, {
     kind: "cluster-removal",
     collection: removalNoticesCollection,
-    whenLapsed: "persists",
+    inReview: "persists",
     digestOf,
     parse: (notice) => notice,
     keyOf: ({ node }) => node,

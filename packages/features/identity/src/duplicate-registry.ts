@@ -68,7 +68,7 @@ export class DuplicateRegistry implements Service {
     this.decisions = new SignedCollection(components, {
       kind: "machine-decision",
       collection: dismissedMachinesCollection,
-      whenLapsed: "ends",
+      inReview: "ends",
       digestOf: dismissalDigest,
       parse: (dismissal) => dismissal,
       keyOf: ({ run }) => run,

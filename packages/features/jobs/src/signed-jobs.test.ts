@@ -40,7 +40,7 @@ it("keeps a paused job paused when it is renewed", async () => {
   mesh.users.setProblem("ada", "user-removed");
   const [lapsed] = await list();
   expect(lapsed).toMatchObject({ problem: "user-removed", isInEffect: true, wasVerified: true });
-  await lapsed?.renew(admin);
+  await lapsed?.keep(admin);
   expect(await list()).toMatchObject([{ problem: undefined }]);
   expect(await mesh.call(getJob, { id }, { user: "bob" })).toMatchObject({ state: "paused" });
 });
@@ -49,7 +49,7 @@ it("does not bring back a job that was deleted before its renewal", async () => 
   const { admin, list, mesh } = await createMesh();
   const [listed] = await list();
   await mesh.call(deleteJob, { id });
-  await listed?.renew(admin);
+  await listed?.keep(admin);
   expect(await list()).toMatchObject([{ description: "Deletion of the job task" }]);
 });
 
@@ -58,7 +58,7 @@ it("refuses to sign a revision that this node has never verified", async () => {
   await forge({});
   const [, forged] = await list();
   expect(forged?.isInEffect).toBe(false);
-  await expect(forged?.renew(admin)).rejects.toThrow("never verified");
+  await expect(forged?.keep(admin)).rejects.toThrow("never verified");
 });
 
 it("goes back to the stored job when an unverified revision is removed", async () => {
@@ -72,8 +72,8 @@ it("refuses to renew a job over a deletion that this node has missed", async () 
   const { admin, forge, list } = await createMesh();
   await forge({ state: "deleted" });
   const [stored, deletion] = await list();
-  await expect(stored?.renew(admin)).rejects.toThrow("newer revision");
-  await deletion?.renew(admin);
+  await expect(stored?.keep(admin)).rejects.toThrow("newer revision");
+  await deletion?.keep(admin);
   expect(await list()).toMatchObject([{ description: "Deletion of the job task", problem: undefined }]);
 });
 

@@ -47,7 +47,7 @@ export class SignedJobs {
         key,
         isInEffect: false,
         isObsolete: true,
-        renew: async () => {},
+        keep: async () => {},
       });
     }
     return records;
@@ -101,7 +101,7 @@ export class SignedJobs {
         job.state !== "active" ||
         (suspensionOf(this.#components, job) === undefined && !hasLostRole(this.#components, job)),
       wasVerified: true,
-      renew: (call) => this.#renewStored(job, call),
+      keep: (call) => this.#keepStored(job, call),
       remove: job.state === "deleted" ? undefined : (call) => calls.call(deleteJob, { id: job.id }, call),
     };
   }
@@ -114,7 +114,7 @@ export class SignedJobs {
       isObsolete: job.state === "deleted" && (stored === undefined || stored.state === "deleted"),
       // An outline can name the digest of any text that this node has accepted.
       ...(signedDigestOf(job.signed) !== digestOf(job.signed.text) && { wasVerified: false }),
-      renew: (call) => this.#renewPending(job, call),
+      keep: (call) => this.#keepPending(job, call),
       remove: (call) => this.#discard(job, call),
     };
   }
@@ -139,7 +139,7 @@ export class SignedJobs {
     return job.state !== "deleted" && hasLostRole(this.#components, job) ? "credential-unknown" : undefined;
   }
 
-  async #renewStored(job: AcceptedJob, call: CallContext): Promise<void> {
+  async #keepStored(job: AcceptedJob, call: CallContext): Promise<void> {
     const { standing, store, submissions } = this.#components;
     if (store.job(job.id)?.signed.text !== job.signed.text) return;
     // The new revision would undo a deletion, pause or change that this node has missed.
@@ -153,7 +153,7 @@ export class SignedJobs {
   }
 
   /** A description does not show what a job would run, so only a deletion may be signed unverified. */
-  async #renewPending(job: AcceptedJob, call: CallContext): Promise<void> {
+  async #keepPending(job: AcceptedJob, call: CallContext): Promise<void> {
     if (!this.#isPending(job)) return;
     if (job.state !== "deleted") {
       throw new MeshError(

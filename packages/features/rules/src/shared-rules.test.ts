@@ -129,7 +129,7 @@ describe("a rule with outputs on two nodes", () => {
     const home = await homeWith();
     const components = home.componentsOf(HOUSE);
     const signed = new SignedRules({ ...components, jobs: { ...components.jobs, grantDigestOf: () => "" } });
-    for (const record of await signed.rules()) await home.run(record.renew(home.as("bob")));
+    for (const record of await signed.rules()) await home.run(record.keep(home.as("bob")));
     expect(await signed.rules()).toMatchObject([{ problem: undefined }]);
     expect([HOUSE, SHED].map((node) => stored(home, node)[0]?.author)).toEqual(["bob", "bob"]);
   });

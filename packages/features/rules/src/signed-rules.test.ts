@@ -25,7 +25,7 @@ async function createHome() {
     },
   });
   await home.create({ when, actions });
-  const renew = async (record: SignedRecord | undefined) => record && home.run(record.renew(home.as("bob")));
+  const renew = async (record: SignedRecord | undefined) => record && home.run(record.keep(home.as("bob")));
   return { home, renew, signed };
 }
 

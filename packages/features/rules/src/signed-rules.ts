@@ -157,11 +157,11 @@ export class SignedRules {
       problem: await signatures.problemOf(signed),
       rights: [...this.#signatureOf(entry).rights, { verb: "update", resource: "rules", name: spec.name }],
       wasVerified: await signatures.wasAccepted(digestOf(node, entry.text)),
-      renew: (call) => this.#renew(entry, call),
+      keep: (call) => this.#keep(entry, call),
     };
   }
 
-  async #renew({ holders, signature, spec }: Entry, call: CallContext): Promise<void> {
+  async #keep({ holders, signature, spec }: Entry, call: CallContext): Promise<void> {
     const { calls, documents, isStopping, nodes } = this.#components;
     const unchanged = holders.filter(
       (node) =>

@@ -39,7 +39,10 @@ export function signaturesFeature(
       async onRequest() {
         const { view } = context.trust;
         const suspects = sources().filter(
-          ({ kind }) => examined?.view !== view || examined.kinds.includes(kind),
+          (source) =>
+            examined?.view !== view ||
+            examined.kinds.includes(source.kind) ||
+            source.hasUnverified?.() === true,
         );
         if (suspects.length === 0) return [];
         const { kinds, problems } = await (await import("./review-problems.ts")).reviewProblems(suspects);

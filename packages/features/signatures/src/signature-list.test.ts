@@ -23,7 +23,7 @@ function note(key: string, changes: Partial<SignedRecord> = {}): SignedRecord {
     rights: [{ verb: "update", resource: "notes", name: key }],
     problem: undefined,
     isInEffect: true,
-    renew: async () => {},
+    keep: async () => {},
     remove: async () => {},
     ...changes,
   };
@@ -116,7 +116,7 @@ describe("the list of signed records", () => {
 
   it("renews the other records if one fails", async () => {
     const refuse = () => Promise.reject(new MeshError("PERMISSION_DENIED", "Not allowed"));
-    const { ada, ids, list } = createList([note("a", { renew: refuse }), note("b")]);
+    const { ada, ids, list } = createList([note("a", { keep: refuse }), note("b")]);
     const [a = "", b = ""] = await ids();
     expect(await list.renew([a, b, b], ada)).toEqual({
       renewed: [b],
@@ -152,8 +152,11 @@ describe("the problems of records that are up for review", () => {
     const trust = { view: {} };
     const unreadable = { kind: "secret", list: () => Promise.reject(new MeshError("UNAVAILABLE", "EIO")) };
     const list = vi.fn(async () => records);
+    const hasUnverified = () => records.some(({ isInEffect }) => !isInEffect);
     const context = { trust } as Parameters<typeof signaturesFeature>[0];
-    const feature = signaturesFeature(context, { sources: () => [unreadable, { kind: "note", list }] });
+    const feature = signaturesFeature(context, {
+      sources: () => [unreadable, { kind: "note", list, hasUnverified }],
+    });
     return { feature, list, trust, check: async () => feature.problems?.onRequest?.() };
   }
   const lapsed = { problem: "node-removed" } as const;
@@ -193,6 +196,14 @@ describe("the problems of records that are up for review", () => {
     trust.view = {};
     await check();
     expect(list).toHaveBeenCalledTimes(2);
+  });
+
+  it("reports an unverified record as soon as it has arrived", async () => {
+    const records: SignedRecord[] = [];
+    const { check } = createCheck(records);
+    await check();
+    records.push(note("a", { problem: "invalid", isInEffect: false }));
+    expect(await check()).toHaveLength(2);
   });
 
   it("reports a record that the peer has come across in the background", async () => {

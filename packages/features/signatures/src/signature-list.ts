@@ -61,14 +61,14 @@ export class SignatureList {
     };
   }
 
-  /** A record that cannot be renewed does not stop the others. */
+  /** A record that cannot be kept does not stop the others. */
   async renew(ids: readonly string[], call: CallContext): Promise<Renewal> {
     const visible = await this.#visibleTo(call);
     const renewed: string[] = [];
     const failed: Renewal["failed"] = [];
     for (const id of new Set(ids)) {
       try {
-        await find(visible, id).renew(call);
+        await find(visible, id).keep(call);
         renewed.push(id);
       } catch (error) {
         if (!(error instanceof MeshError)) throw error;
@@ -126,7 +126,7 @@ export class SignatureList {
   }
 }
 
-/** It covers the content, so that a member cannot swap a record between the user's review and its renewal. */
+/** It covers the content, so that a member cannot swap a record between the user's review and their signature. */
 export function signedRecordId(
   { kind }: SignedRecordSource,
   { digest, key, signature }: SignedRecord,

@@ -73,7 +73,7 @@ it.each(["credential-revoked", "credential-unknown", "login-ended"] as const)(
     mesh.users.setProblem("bob", problem);
     expect(await allowed("get")).toBeUndefined();
     const source = mesh.peer("a").features.views.signedRecords?.find(({ kind }) => kind === "tablet");
-    for (const record of (await source?.list()) ?? []) await mesh.run(record.renew(mesh.caller()));
+    for (const record of (await source?.list()) ?? []) await mesh.run(record.keep(mesh.caller()));
     expect(await allowed("update")).toEqual(["lamp"]);
   },
 );

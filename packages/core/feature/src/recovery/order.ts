@@ -24,7 +24,7 @@ const ORDER: readonly string[] = [
   "views",
   "tablets",
   "history",
-  // Other nodes ignore apps and K3s releases whose signatures have lapsed.
+  // Other nodes ignore apps and K3s releases that are under review.
   "signatures",
   // The new node must have its taints when it joins, and no wiring of its own.
   "wiring",

@@ -79,7 +79,7 @@ it("signing a resource again does not bring back what was taken from that versio
   });
   await save("a", "long");
   shortened.add(feature().store.require("memo").version);
-  await mesh.run(Promise.resolve((await records())[0]?.renew(mesh.caller())));
+  await mesh.run(Promise.resolve((await records())[0]?.keep(mesh.caller())));
   expect(texts()).toEqual({ memo: "short" });
 });
 
@@ -104,8 +104,8 @@ it.each([
   const [edit] = forged.all() as [Edit];
   await mesh.run(forged.put(forged.altered(edit, { version: edit.version + 1, content })));
   await settle();
-  const renewal = Promise.resolve((await records()).at(-1)?.renew(mesh.caller()));
-  await expect(mesh.run(renewal)).rejects.toThrow("can only be deleted");
+  const kept = Promise.resolve((await records()).at(-1)?.keep(mesh.caller()));
+  await expect(mesh.run(kept)).rejects.toThrow("can only be deleted");
 });
 
 it("an undo does not skip the revisions that no reachable node has", async () => {

@@ -41,7 +41,7 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
       ...(await listed(winner)),
       isInEffect: inReview !== "stops" || isDeletion || !(await store.isUnderReview(name)),
       isObsolete: isDeletion || store.find(name) === undefined,
-      renew: (call) => store.confirm(winner, [], call),
+      keep: (call) => store.confirm(winner, [], call),
       remove: isDeletion ? undefined : (call) => apply(store, { ...winner, content: null }, call),
     });
     for (const lost of losers) {
@@ -50,7 +50,7 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
         ...(await listed(lost, suffix)),
         isInEffect: false,
         isObsolete: true,
-        renew: async () => {},
+        keep: async () => {},
       });
     }
   }
@@ -58,7 +58,7 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
     records.push({
       ...(await listed(edit, " (unverified)")),
       isInEffect: inReview === "restricts" && edit.content !== null,
-      renew: (call) => apply(store, edit, call),
+      keep: (call) => apply(store, edit, call),
       async remove({ requester }) {
         demandAll(requester, store.rightsOf(edit));
         await log.dismiss(edit);

@@ -423,7 +423,7 @@ describe("an old record", () => {
     await mesh.run(deletions.put("note", { id: "note", key: "memo", version: 6, record: null }));
     await settle();
     expect(textAt("a")).toBe("old");
-    await mesh.run(Promise.resolve((await recordsAt("a")).at(-1)?.renew(mesh.caller())));
+    await mesh.run(Promise.resolve((await recordsAt("a")).at(-1)?.keep(mesh.caller())));
     await settle();
     expect(textAt("b")).toBeUndefined();
   });

@@ -123,7 +123,7 @@ it("keeps an app running after its signer was removed, and shows it to a new nod
 
   const [lapsed] = (await mesh.peer("b").features.apps.signedRecords?.[0]?.list()) ?? [];
   expect(lapsed).toMatchObject({ problem: "user-removed", isInEffect: true });
-  await mesh.run(lapsed?.renew?.(mesh.caller({ at: "b" })) ?? Promise.resolve());
+  await mesh.run(lapsed?.keep(mesh.caller({ at: "b" })) ?? Promise.resolve());
   await mesh.clock.advance(1_000);
   expect(await mesh.view({ at: "new" })).toMatchObject({ state: "running" });
 });

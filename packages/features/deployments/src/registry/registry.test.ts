@@ -237,7 +237,7 @@ describe("the signed records of a deployment", () => {
     const { late } = await withRemovedAuthor();
     const needed = (await late.context.signed.revisions.list()).filter(({ isObsolete }) => !isObsolete);
     expect(needed.at(-1)).toMatchObject({ description: "App hello (revision 3)", isInEffect: false });
-    await needed.at(-1)?.renew(admin);
+    await needed.at(-1)?.keep(admin);
     await late.context.clock.advance(1);
     expect(late.deployments.get("hello").revision?.number).toBe(3);
   });

@@ -84,7 +84,7 @@ function storageOf<Fields extends object>(
 ): Omit<SignedCollectionOptions<SignedRecord, Header<Fields>>, "describe" | "keyOf" | "kind"> {
   return {
     collection,
-    whenLapsed: "persists",
+    inReview: "persists",
     // Including the collection's name keeps a signature from being valid for anything else.
     digestOf: ({ text }) => hash("sha256", `${collection.name}\n${text}`),
     parse(record) {

@@ -46,7 +46,7 @@ export function createDeletions(
   const deletions: Deletions = new SignedCollection(components, {
     kind: "device-deletion",
     collection: deletionsCollection,
-    whenLapsed: "ends",
+    inReview: "ends",
     digestOf,
     parse: (deletion) => deletion,
     keyOf: ({ id }) => id,

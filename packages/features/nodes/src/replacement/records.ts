@@ -50,7 +50,7 @@ export function createFormerNodes(
     kind: "former-node",
     collection: formerNodesCollection,
     // A replacement signs the rules in it.
-    whenLapsed: "ends",
+    inReview: "ends",
     digestOf: ({ text }) => hash("sha256", `former node\n${text}`),
     parse: ({ text }) => formerNodeSchema.safeParse(parseJson(text)).data,
     keyOf: ({ node }) => node,

@@ -12,7 +12,7 @@ interface Ending {
   readonly withTokens: boolean;
 }
 
-/** Whether a signature lapses when a node is revoked. */
+/** Whether the theft of a node puts a signature up for review. */
 export function isSignedThrough(
   { signatureList, trust }: Omit<Components, "features">,
   signature: string,
@@ -24,8 +24,8 @@ export function isSignedThrough(
 }
 
 /**
- * Renews the signatures that have lapsed with the old node. A record that may be a thief's or a
- * forgery is left for the user to review.
+ * Goes through the records that are under review because the old node was revoked as stolen. If the user now says that it was not,
+ * this keeps those that this node has verified. All others are left for the user to review.
  */
 export function signaturesHandover(
   components: Components & Pick<ReplacementComponents, "membership" | "nodes">,
@@ -33,18 +33,18 @@ export function signaturesHandover(
   const { signatureList } = components;
   return {
     name: "signatures",
-    // The ids of those that had lapsed before the revocation, for example with their user, and so must stay lapsed.
+    // The ids of those that were under review before the revocation, for example with their user, and so must stay so.
     schema: z.array(z.string()),
     async save(node) {
       const affected = await signedThrough(components, { node, withTokens: true });
       return [...affected].filter(([, { problem }]) => problem !== undefined).map(([id]) => id);
     },
-    async tasks(request, lapsedBefore = []) {
+    async tasks(request, reviewedBefore = []) {
       const { call, oldNode, stolen } = request;
       const affected = await signedThrough(components, { node: oldNode, withTokens: stolen });
       return (
         (await signatureList.list(call))
-          .filter(({ id }) => affected.has(id) && !lapsedBefore.includes(id))
+          .filter(({ id }) => affected.has(id) && !reviewedBefore.includes(id))
           // What stays valid after a retirement keeps its author.
           .filter(({ id }) => stolen || affected.get(id)?.problem !== undefined)
           .map(

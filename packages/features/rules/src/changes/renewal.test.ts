@@ -20,7 +20,7 @@ it("keeps the renewal of a valid signature if the document changes while the ren
   const source = home.peer(HOUSE).features.rules.signedRecords?.find(({ kind }) => kind === "rule-change");
   const [record] = (await source?.list()) ?? [];
 
-  await home.run(record?.renew(home.as("bob")) ?? Promise.resolve());
+  await home.run(record?.keep(home.as("bob")) ?? Promise.resolve());
   await home.clock.advance(1_000);
 
   expect(changes.get("rule")).toMatchObject({ version: before?.version });

@@ -55,7 +55,7 @@ export function signedWithdrawals(context: RuleSignaturesContext): SignedCollect
   const withdrawals: SignedCollection<Withdrawal> = new SignedCollection(context, {
     kind: "rule-withdrawal",
     collection: withdrawalsCollection,
-    whenLapsed: "ends",
+    inReview: "ends",
     digestOf: withdrawalDigest,
     parse: (withdrawal) => withdrawal,
     keyOf: withdrawalKey,

@@ -56,6 +56,7 @@ const OWN = [
   "GET /api/v2/clients/{fileName}",
   "GET /api/v2/conflicts",
   "GET /api/v2/conflicts/{id}",
+  "GET /api/v2/deletions",
   "GET /api/v2/logins",
   "GET /api/v2/mesh/clock",
   "GET /api/v2/mesh/time-zone",

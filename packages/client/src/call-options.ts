@@ -19,6 +19,6 @@ export interface DryRunOption {
 }
 
 export interface ProcedureOptions extends ChangeOptions {
-  /** The revision that a change is based on. It fails with FAILED_PRECONDITION if the revision has changed. */
-  readonly ifMatch?: string;
+  /** The revision that a change is based on, or one for each resource that it changes. It fails with FAILED_PRECONDITION if one has changed. */
+  readonly ifMatch?: string | readonly string[];
 }

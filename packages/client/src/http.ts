@@ -30,7 +30,7 @@ export interface HttpRequest {
   readonly body?: unknown;
   /** Sent as it is, in place of `body`. */
   readonly file?: Blob;
-  readonly ifMatch?: string | undefined;
+  readonly ifMatch?: string | readonly string[] | undefined;
   readonly idempotencyKey?: string | undefined;
   /** Sent in place of the client's own credentials. */
   readonly bearer?: string;
@@ -299,7 +299,7 @@ function headersOf(request: AnyRequest, authorization: string | undefined): Reco
   const headers: Record<string, string> = { accept: request.accept ?? "application/json" };
   if (request.body !== undefined) headers["content-type"] = "application/json";
   if (request.file !== undefined) headers["content-type"] = "application/octet-stream";
-  if (request.ifMatch !== undefined) headers["if-match"] = `"${request.ifMatch}"`;
+  if (request.ifMatch !== undefined) headers["if-match"] = `"${[request.ifMatch].flat().join('", "')}"`;
   if (request.idempotencyKey !== undefined) headers["idempotency-key"] = request.idempotencyKey;
   if (authorization !== undefined) headers["authorization"] = authorization;
   return headers;

@@ -68,6 +68,7 @@ export function createMeshFeatures(
     problems: problemsFeature(context(manifests.problems), {
       sources: () => features().flatMap((feature) => feature.problems ?? []),
       conflictSources: () => features().flatMap((feature) => feature.conflicts ?? []),
+      deletions: (requester) => features().flatMap((feature) => feature.deletions?.(requester) ?? []),
       confirm: context(manifests.problems).confirm,
       observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
       downtimeOf: power.downtimeOf,

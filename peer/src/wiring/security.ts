@@ -110,6 +110,7 @@ function createSecurity(
       ...historyProcedures({ ...member, history }),
     ],
     storageServices: [history],
+    deletions: (requester) => history.deletedRoles(requester),
     backupParts: [usersBackupPart(member.trust)],
     ...createUserConflicts(member),
   };

@@ -13,11 +13,6 @@ import { sections } from "../../../packages/cli/src/home/sections.ts";
 import { commandNamed } from "../../../packages/cli/src/tree/tree.ts";
 import { repositoryRoot } from "../../../scripts/processes.ts";
 
-const WITHOUT_CONTRACT: Readonly<Record<string, string>> = {
-  tablets:
-    "A tablet has no second version, since it can only be paired and removed. tablets.test.ts covers that",
-};
-
 const declared = Object.values<object>(contracts).flatMap((contract) =>
   kindsOf({ contract }).map((kind) => ({
     kind,
@@ -47,7 +42,7 @@ it("runs describeKind on every kind", () => {
   const untested = declared.filter(
     ({ contract, exportedAs }) => contract !== contracts.kinds && !tested.includes(exportedAs),
   );
-  expect(untested.map(({ kind }) => kind.kind)).toEqual(Object.keys(WITHOUT_CONTRACT));
+  expect(untested.map(({ kind }) => kind.kind)).toEqual([]);
 });
 
 it.each(["history", "undo"] as const)("offers the %s of every kind", (verb) => {

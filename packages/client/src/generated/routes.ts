@@ -353,6 +353,7 @@ export const discardConflict: RouteOf<typeof contracts.problems.discardConflict>
 export const dismissProblem: RouteOf<typeof contracts.problems.dismissProblem> = {"name":"problems.dismiss","http":{"method":"PUT","path":"/api/v2/problems/{id}/dismissal"}};
 export const getConflict: RouteOf<typeof contracts.problems.getConflict> = {"name":"conflicts.get","http":{"method":"GET","path":"/api/v2/conflicts/{id}"}};
 export const listConflicts: RouteOf<typeof contracts.problems.listConflicts> = {"name":"conflicts.list","http":{"method":"GET","path":"/api/v2/conflicts"}};
+export const listDeletions: RouteOf<typeof contracts.problems.listDeletions> = {"name":"deletions.list","http":{"method":"GET","path":"/api/v2/deletions"}};
 export const listProblems: RouteOf<typeof contracts.problems.listProblems> = {"name":"problems.list","http":{"method":"GET","path":"/api/v2/problems"}};
 export const restoreConflict: RouteOf<typeof contracts.problems.restoreConflict> = {"name":"conflicts.restore","http":{"method":"POST","path":"/api/v2/conflicts/{id}/restore"}};
 export const restoreProblem: RouteOf<typeof contracts.problems.restoreProblem> = {"name":"problems.restore","http":{"method":"DELETE","path":"/api/v2/problems/{id}/dismissal"}};

@@ -17,6 +17,7 @@ export type ClusterVolume = z.output<typeof contracts.apps.listVolumes.output>["
 export type Conflict = z.output<typeof contracts.problems.getConflict.output>;
 export type DebianUpdate = z.output<typeof contracts.upgrades.getDebianUpdates.output>;
 export type DebianUpdateWindow = z.output<typeof contracts.upgrades.listDebianUpdates.output>["window"];
+export type Deletion = z.output<typeof contracts.problems.listDeletions.output>["items"][number];
 export type Deployment = z.output<typeof contracts.deployments.getDeployment.output>;
 export type DeploymentBackupsPolicy = z.output<typeof contracts.deployments.listDataBackups.output>["policy"];
 export type Device = z.output<typeof contracts.devices.getDevice.output>;

@@ -1,5 +1,5 @@
-// How a feature offers the edits that have lost to a concurrent one. The problems feature lists, restores and discards them. Types only.
-import type { CallContext } from "@pi-controller/procedures";
+// How a feature offers the edits that have lost to a concurrent one, and its deletions. The problems feature lists them. Types only.
+import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { Problem } from "./problems.ts";
 
 /** One side of a conflict, for users. It must not contain a secret. */
@@ -41,3 +41,20 @@ export interface Conflict {
 
 /** A feature's open conflicts. All nodes that have the same documents return the same ones. */
 export type ConflictSource = () => Promise<readonly Conflict[]>;
+
+/** A resource that has been deleted, and whose history is still there. */
+export interface Deletion {
+  /** Such as `view`. */
+  readonly kind: string;
+  /** What users call it. */
+  readonly title: string;
+  /** The name of the procedure that brings it back, such as `views.undo`. */
+  readonly undo: string;
+  /** The input of that procedure. */
+  readonly key: Readonly<Record<string, string>>;
+  readonly deletedBy: string;
+  readonly deletedAt: string;
+}
+
+/** A feature's latest deletions, as far as a user may read their histories. */
+export type DeletionSource = (requester: Requester) => readonly Deletion[];

@@ -52,6 +52,29 @@ it("copies a file to two of the nodes that join later, and removes all copies wi
   expect(holders.size).toBe(0);
 });
 
+it("deletes no file of a version unless If-Match has the revision of each", async () => {
+  const { at, mesh } = await start();
+  await mesh.run(at("a").add({ ...program, file: "more" }, mesh.caller()));
+  const revisions = at("a")
+    .store.all()
+    .map(({ revisionId }) => revisionId);
+  const remove = (ifMatch: string[]) => mesh.run(at("a").deleteVersion("1", { ...mesh.caller(), ifMatch }));
+  await expect(remove(revisions.slice(0, 1))).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+  expect(at("a").all()).toHaveLength(2);
+  await remove(revisions);
+  expect(at("a").all()).toEqual([]);
+});
+
+it("lists a deletion only for users who may read its history", async () => {
+  const { at, mesh } = await start();
+  await mesh.run(at("a").deleteVersion("1", mesh.caller({ user: "bob" })));
+  mesh.users.setRights("ann", ({ verb }) => verb !== "get");
+  const listed = (user: string) =>
+    mesh.peer("a").features.programs.deletions?.(mesh.caller({ user }).requester);
+  expect(listed("ada")).toMatchObject([{ key, undo: "programs.undo", deletedBy: "bob" }]);
+  expect(listed("ann")).toEqual([]);
+});
+
 it("does not confirm a file that no user has signed", async () => {
   const { at, mesh } = await start();
   const forger = new ForgedEdits(mesh.node("a"), "programs");

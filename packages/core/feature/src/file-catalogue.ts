@@ -100,8 +100,10 @@ export class FileCatalogue<File extends StoredFile & { readonly version: string 
   /** @returns false if the version has no files */
   async deleteVersion(version: string, call: CallContext): Promise<boolean> {
     const files = this.all().filter((file) => file.version === version);
-    for (const file of files) await this.store.delete(this.store.kind.nameOf(file), call);
-    return files.length > 0;
+    const names = files.map((file) => this.store.kind.nameOf(file));
+    this.store.requireRevisions(names, call);
+    for (const name of names) await this.store.delete(name, call);
+    return names.length > 0;
   }
 
   #isListed(sha256: string): boolean {

@@ -33,7 +33,7 @@ import type {
 import type { EventBus } from "@pi-controller/telemetry";
 import type { Trust } from "@pi-controller/trust";
 import type { BackupPart } from "./backup.ts";
-import type { ConflictSource } from "./conflicts.ts";
+import type { ConflictSource, DeletionSource } from "./conflicts.ts";
 import type { MetricsCollector } from "./metrics.ts";
 import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
@@ -78,6 +78,8 @@ export interface Feature {
   readonly problems?: ProblemSource;
   /** The edits of its resources that have lost to concurrent ones. */
   readonly conflicts?: ConflictSource;
+  /** Its deleted resources, so that users can bring one back without knowing its name. */
+  readonly deletions?: DeletionSource;
   /** Whether the mesh has any of its objects. Open pages poll this for their menu, so it must not load code or ask other nodes. */
   readonly isInUse?: () => boolean;
 

@@ -53,6 +53,7 @@ export interface Clusters
       | "storageServices"
       | "signedRecords"
       | "conflicts"
+      | "deletions"
       | "backupParts"
       | "handovers"
       | "problems"
@@ -137,6 +138,7 @@ export function clustersFeature(
     actions: clusterSteps(components),
     signedRecords: [notices, ...templates.signedRecords],
     conflicts: templates.conflicts,
+    deletions: templates.deletions,
     storageServices: templates.storageServices,
     services: [
       access,

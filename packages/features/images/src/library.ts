@@ -124,7 +124,9 @@ export class ImageLibrary implements UploadedImages {
     if (doomed.length === 0) throw new MeshError("NOT_FOUND", `No image ${name} has been uploaded`);
     if (!force) await this.#requireUnused(name, doomed, images);
     // Oldest first, so that the tag does not fall back to an earlier upload in between.
-    for (const image of doomed.toReversed()) await this.#catalog.store.delete(uploads.nameOf(image), caller);
+    const names = doomed.toReversed().map((image) => uploads.nameOf(image));
+    this.#catalog.store.requireRevisions(names, caller);
+    for (const each of names) await this.#catalog.store.delete(each, caller);
   }
 
   /** An undo may delete the image. @throws MeshError FAILED_PRECONDITION if a deployment uses it; as `undo` */

@@ -1,6 +1,6 @@
 import type { Documents, MeshCatchUpComponents } from "@pi-controller/document";
 import type { SignedRecordSource } from "@pi-controller/feature";
-import type { ConflictSource } from "@pi-controller/feature/conflicts";
+import type { ConflictSource, DeletionSource } from "@pi-controller/feature/conflicts";
 import type { MetricsCollector } from "@pi-controller/feature/metrics";
 import type { NewerCopy, OldCardPart } from "@pi-controller/feature/old-card";
 import type { ProblemSource } from "@pi-controller/feature/problems";
@@ -85,6 +85,7 @@ export interface MemberPins
   readonly oldCardPart: OldCardPart;
   readonly signedRecords: readonly SignedRecordSource[];
   readonly conflicts: ConflictSource;
+  readonly deletions: DeletionSource;
   readonly resources: ReturnType<PinLimits["feature"]>["resources"];
   /** Reads the stored reservations and settings, before the network can change the documents. */
   readonly storageServices: readonly Service[];
@@ -161,6 +162,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     resources: limits.resources,
     signedRecords: [asOneKind(settings.records, limits.signedRecords)],
     conflicts: async () => (await limits.conflicts?.()) ?? [],
+    deletions: (requester) => limits.deletions?.(requester) ?? [],
     oldCardPart: {
       name: "pins",
       collections: [reservationsCollection, stopsCollection],

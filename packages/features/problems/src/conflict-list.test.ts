@@ -38,6 +38,7 @@ async function withConflict(fields: Partial<Conflict> = {}) {
         sources: () => [problems.problems ?? {}],
         // A source that fails hides no other.
         conflictSources: () => [() => Promise.reject(new Error("Unreadable")), async () => [conflict]],
+        deletions: () => [],
         confirm: context.confirm,
         observeEvents: () => () => {},
         downtimeOf: () => undefined,

@@ -9,6 +9,7 @@ import {
   dismissProblem,
   getConflict,
   listConflicts,
+  listDeletions,
   listProblems,
   restoreConflict,
   restoreProblem,
@@ -83,6 +84,11 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
         (await conflictList()).restore(id, password, call),
       ),
       implement(discardConflict, async ({ id }, call) => (await conflictList()).discard(id, call)),
+      implement(listDeletions, (_, { requester }) => ({
+        items: ports
+          .deletions(requester)
+          .toSorted((one, other) => Date.parse(other.deletedAt) - Date.parse(one.deletedAt)),
+      })),
     ],
     // The output guard reports its trips before the ordinary services start.
     storageServices: [incidents],

@@ -1,5 +1,5 @@
 import type { FeatureContext, MeshContext } from "@pi-controller/feature";
-import type { ConflictSource } from "@pi-controller/feature/conflicts";
+import type { ConflictSource, DeletionSource } from "@pi-controller/feature/conflicts";
 import type { ProblemSource } from "@pi-controller/feature/problems";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { MeshEvent, NodeId } from "@pi-controller/schema";
@@ -8,6 +8,7 @@ export interface ProblemsPorts {
   /** The sources of all features, including this one's. */
   readonly sources: () => readonly ProblemSource[];
   readonly conflictSources: () => readonly ConflictSource[];
+  readonly deletions: DeletionSource;
   readonly confirm: FeatureContext["confirm"];
   /** Calls back with the events of all features and nodes. */
   readonly observeEvents: (listener: (event: MeshEvent) => void) => Unsubscribe;

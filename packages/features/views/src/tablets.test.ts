@@ -1,10 +1,23 @@
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { DAY_MS, rulesAllow } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import { deleteTablet, deleteView, pairTablet, setView, tablets } from "./contract/index.ts";
 import { startHome } from "./mesh.fixture.ts";
 
 const request = { name: "kitchen", view: "hall", code: "CODE" };
+
+describeKind(
+  tablets,
+  async () => {
+    const { mesh } = await startHome();
+    await mesh.call(setView, { name: "hall", items: [] });
+    await mesh.clock.advance(1_000);
+    const withKey = (keyHash: string) => ({ name: "kitchen", view: "hall", keyHash });
+    return { mesh, specs: [withKey("one"), withKey("two"), withKey("three")] };
+  },
+  { isFinal: true },
+);
 
 async function paired() {
   const { mesh } = await startHome();
@@ -195,11 +208,4 @@ describe("the backup of tablets", () => {
       code: "PERMISSION_DENIED",
     });
   });
-});
-
-it("undoes the pairing of a tablet, but not its removal", async () => {
-  const { mesh } = await paired();
-  const undo = () => mesh.call(tablets.procedures.undo, { name: "kitchen" });
-  expect(await undo()).toMatchObject({ spec: null });
-  await expect(undo()).rejects.toThrow("Pair that tablet again");
 });

@@ -1,7 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
+import type { Deletion } from "@pi-controller/feature/conflicts";
 import type { OwnEdits, Revision } from "@pi-controller/feature/resources";
+import type { Requester } from "@pi-controller/procedures";
 import { type Logger, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { Trust } from "@pi-controller/trust";
+import { undoRole } from "../contract/index.ts";
 import { revisionOfRole } from "../users/roles.ts";
 import { revisionOfUser } from "../users/user-rules.ts";
 
@@ -22,7 +25,7 @@ interface State extends Omit<Entry, "revision"> {
 interface Components {
   readonly logger: Logger;
   readonly ownEdits: OwnEdits;
-  readonly trust: Pick<Trust, "now" | "observe" | "statement" | "view">;
+  readonly trust: Pick<Trust, "now" | "observe" | "statement" | "statements" | "view">;
 }
 
 /** Notes each change of a user or role that this node sees. Nothing is written until there is one. */
@@ -55,6 +58,16 @@ export class AccessHistory implements Service {
       const stored = await this.#stored(kind, id);
       const state = this.#last[kind].get(id) ?? this.#deletion(kind, id);
       return state === undefined ? stored : withState(stored, state);
+    });
+  }
+
+  /** For `Feature.deletions`. A removed user cannot come back. */
+  deletedRoles(requester: Requester): Deletion[] {
+    return [...this.#components.trust.statements()].flatMap(({ statement }) => {
+      if (statement.kind !== "role" || !statement.deleted) return [];
+      const { changedBy: deletedBy = "", issuedAt: deletedAt, name } = statement;
+      if (requester.refusal({ verb: "get", resource: "roles", name }) !== undefined) return [];
+      return { kind: "role", title: name, undo: undoRole.name, key: { name }, deletedBy, deletedAt };
     });
   }
 

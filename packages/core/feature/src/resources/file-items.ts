@@ -1,6 +1,5 @@
 // Serves a kind's section of the home file.
 import {
-  accessOf,
   type CallContext,
   DryRunPassed,
   type Implementation,
@@ -10,6 +9,7 @@ import {
 import { fileProcedures, itemSchemaOf } from "@pi-controller/procedures/resource-file";
 import { MeshError, parseInput } from "@pi-controller/schema";
 import type { Stored } from "./behaviour.ts";
+import { mayGet } from "./deletions.ts";
 import { confirmed } from "./password.ts";
 import type { ResourceStore } from "./store.ts";
 
@@ -45,10 +45,9 @@ export function fileImplementations(store: Store): Implementation[] {
 
 /** It takes the right to get, since a list may show less than the spec has. */
 async function maySee(store: Store, resource: Stored<object>, requester: Requester): Promise<boolean> {
-  const { get } = store.kind.rights;
-  const inNamespace = get.namespace && { namespace: { field: "namespace", ...get.namespace } };
-  const access = accessOf({ ...get, ...inNamespace }, { ...resource.spec });
-  return requester.refusal(access) === undefined && (await store.show(resource, requester)) !== undefined;
+  return (
+    mayGet(store.kind, resource.spec, requester) && (await store.show(resource, requester)) !== undefined
+  );
 }
 
 function itemOf({ kind }: Store, spec: object): Item {

@@ -106,6 +106,11 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     return this.find(name)?.revisionId ?? "none";
   }
 
+  /** `If-Match` must have the tag of each. A request that changes several resources checks that first. @throws MeshError FAILED_PRECONDITION */
+  requireRevisions(names: readonly string[], call: CallContext): void {
+    for (const name of names) requireRevision(this.revisionOf(name), capitalized(this.subjectOf(name)), call);
+  }
+
   /** Calls back when a resource, its conflicts or its unverified edits have changed. */
   observe(listener: () => void): Unsubscribe {
     return this.#changed.on(listener);
@@ -132,7 +137,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   edit(name: string, update: Update<Spec>, call: CallContext, options: EditOptions = {}): Promise<void> {
     return this.#edits.run(async () => {
       await this.log.adopt();
-      requireRevision(this.revisionOf(name), capitalized(this.subjectOf(name)), call);
+      this.requireRevisions([name], call);
       const id = options.replaces?.id ?? this.idOf(name) ?? this.#unusedId(name);
       // Read together, so that an edit which arrives during the checks becomes a conflict instead of being replaced.
       const [parts, stored] = [this.log.partsOf(id), this.find(this.nameOfId(id))];

@@ -3,6 +3,7 @@ import type { ResourceVerb } from "@pi-controller/procedures/resource";
 import type { BackupPart } from "../backup.ts";
 import type { Feature } from "../index.ts";
 import { backupOf } from "./backup-part.ts";
+import { deletionsOf } from "./deletions.ts";
 import { fileImplementations } from "./file-items.ts";
 import { historyOf, historyProcedure, undo } from "./history.ts";
 import { confirmed } from "./password.ts";
@@ -42,6 +43,10 @@ export function withResources<Own extends object>(
       ...(own.signedRecords ?? []),
     ],
     conflicts: async () => [...stores.flatMap(conflictsOf), ...((await own.conflicts?.()) ?? [])],
+    deletions: (requester) => [
+      ...stores.flatMap((store) => deletionsOf(store, requester)),
+      ...(own.deletions?.(requester) ?? []),
+    ],
   };
 }
 

@@ -27,9 +27,11 @@ export interface KindUnderTest<Spec> {
 
 const SETTLE_MS = 1_000;
 
+/** @param options.isFinal for a kind whose resources cannot change, and stay deleted */
 export function describeKind<Spec extends object>(
   kind: Pick<ResourceKind<Spec>, "kind" | "nameOf" | "noun">,
   create: () => Promise<KindUnderTest<Spec>>,
+  { isFinal = false } = {},
 ): void {
   async function start() {
     const { mesh, specs } = await create();
@@ -48,19 +50,31 @@ export function describeKind<Spec extends object>(
     }
     const save = (at: string, spec: Spec | undefined) =>
       run(storeAt(at).edit(name, () => spec, mesh.caller({ at })));
-    return {
-      mesh,
-      specs,
-      name,
-      featureAt,
-      storeAt,
-      run,
-      save,
-      read: (at: string) => {
-        const [store, spec] = [storeAt(at), storeAt(at).find(name)?.spec];
-        return spec && store.secret ? { ...store.secret.reveal(spec), secretDigest: undefined } : spec;
-      },
-    };
+    function read(at: string) {
+      const [store, spec] = [storeAt(at), storeAt(at).find(name)?.spec];
+      return spec && store.secret ? { ...store.secret.reveal(spec), secretDigest: undefined } : spec;
+    }
+    /** Saves the first spec, backs it up, deletes it, and applies the backup. @returns whether backups have the kind */
+    async function deleteAndRestore(): Promise<boolean> {
+      const { backup } = storeAt("a").behaviour;
+      const partName = backup === false ? undefined : (backup?.name ?? kind.kind);
+      const part = featureAt("a").backupParts?.find((each) => each.name === partName);
+      await save("a", specs[0]);
+      const saved = part && (await savedBy(part));
+      const secrets = part && (await heldBy(part));
+      await save("a", undefined);
+      expect(read("b")).toEqual(storeAt("b").behaviour.initial?.(name));
+      const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) });
+      const comparison = await part?.compare?.(saved, {
+        ...request,
+        password: TEST_PASSWORD,
+        secrets,
+        successorOf: (node) => node,
+      });
+      await run(applyAll(comparison?.differences ?? []));
+      return part !== undefined;
+    }
+    return { mesh, specs, name, featureAt, storeAt, run, save, read, deleteAndRestore };
   }
 
   describe(`the kind ${kind.kind}`, () => {
@@ -73,6 +87,25 @@ export function describeKind<Spec extends object>(
       expect(["a", "b", "joined-later"].map(read)).toEqual([specs[0], specs[0], specs[0]]);
     });
 
+    it(`lists a deleted ${kind.noun} with the key of its history, unless it needs none`, async () => {
+      const { featureAt, mesh, name, save, specs, storeAt } = await start();
+      const { behaviour, kind: declared } = storeAt("b");
+      const listed = () =>
+        featureAt("b")
+          .deletions?.(mesh.caller({ at: "b" }).requester)
+          .filter((deletion) => deletion.kind === kind.noun)
+          .map(({ key }) => kind.nameOf(key));
+      await save("a", specs[0]);
+      expect(listed()).toEqual([]);
+      await save("a", undefined);
+      expect(listed()).toEqual(declared.key.length === 0 || behaviour.initial ? [] : [name]);
+    });
+
+    if (isFinal) describeFinal();
+    else describeChanges();
+  });
+
+  function describeChanges(): void {
     it(`undoes a change of a ${kind.noun} through another node`, async () => {
       const { mesh, name, read, run, save, specs, storeAt } = await start();
       for (const spec of specs) await save("a", spec);
@@ -102,25 +135,40 @@ export function describeKind<Spec extends object>(
     });
 
     it(`restores a deleted ${kind.noun} from a backup`, async () => {
-      const { featureAt, mesh, read, run, save, specs, storeAt } = await start();
-      const { backup } = storeAt("a").behaviour;
-      const partName = backup === false ? undefined : (backup?.name ?? kind.kind);
-      const part = featureAt("a").backupParts?.find((each) => each.name === partName);
-      await save("a", specs[0]);
-      const saved = part && (await savedBy(part));
-      const secrets = part && (await heldBy(part));
-      await save("a", undefined);
-      const unedited = storeAt("b").behaviour.initial?.(kind.nameOf(specs[0]));
-      expect(read("b")).toEqual(unedited);
-      const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) });
-      const comparison = await part?.compare?.(saved, {
-        ...request,
-        password: TEST_PASSWORD,
-        secrets,
-        successorOf: (node) => node,
-      });
-      await run(applyAll(comparison?.differences ?? []));
-      expect(read("b")).toEqual(part ? specs[0] : unedited);
+      const { deleteAndRestore, read, specs, storeAt } = await start();
+      const hasPart = await deleteAndRestore();
+      expect(read("b")).toEqual(hasPart ? specs[0] : storeAt("b").behaviour.initial?.(kind.nameOf(specs[0])));
     });
-  });
+  }
+
+  function describeFinal(): void {
+    it(`undoes the creation of a ${kind.noun} through another node, but not that undo`, async () => {
+      const { mesh, name, read, run, save, specs, storeAt } = await start();
+      const undoAtB = () => run(undo(storeAt("b"), { name }, mesh.caller({ at: "b" })));
+      await save("a", specs[0]);
+      await undoAtB();
+      await expect(undoAtB()).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+      expect(read("a")).toBeUndefined();
+    });
+
+    it(`lists the losing creation of a ${kind.noun} after a split, and can only discard it`, async () => {
+      const { featureAt, mesh, read, run, save, specs } = await start();
+      mesh.partition(["b"]);
+      await save("a", specs[1]);
+      await save("b", specs[2]);
+      mesh.heal();
+      await mesh.clock.advance(SETTLE_MS);
+      const winner = read("a");
+      const conflicts = (await featureAt("b").conflicts?.()) ?? [];
+      expect(conflicts).toMatchObject([{ restore: undefined, remedy: expect.any(String) }]);
+      await run(Promise.resolve(conflicts[0]?.discard(mesh.caller({ at: "b" }))));
+      expect([read("a"), read("b"), await featureAt("a").conflicts?.()]).toEqual([winner, winner, []]);
+    });
+
+    it(`does not restore a deleted ${kind.noun} from a backup`, async () => {
+      const { deleteAndRestore, read } = await start();
+      await expect(deleteAndRestore()).rejects.toThrow("after this backup");
+      expect(read("b")).toBeUndefined();
+    });
+  }
 }

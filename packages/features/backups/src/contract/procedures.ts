@@ -166,6 +166,7 @@ export const removeBackupTarget = procedure({
   right: { verb: "delete", resource: "backups" },
   changes: "configuration",
   isUntimed: true,
+  isRevised: true,
   http: { method: "DELETE", path: "/api/v2/nodes/{node}/backup-targets/{id}", mayBePending: true },
 });
 

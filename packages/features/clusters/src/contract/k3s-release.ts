@@ -165,6 +165,7 @@ export const deleteRelease = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "k3s-releases", name: "version" },
   changes: "configuration",
+  isRevised: true,
   http: { method: "DELETE", path: `${releases}/{version}` },
 });
 

@@ -29,7 +29,13 @@ export interface Templates
   extends Required<
     Pick<
       Feature,
-      "backupParts" | "conflicts" | "procedures" | "services" | "signedRecords" | "storageServices"
+      | "backupParts"
+      | "conflicts"
+      | "deletions"
+      | "procedures"
+      | "services"
+      | "signedRecords"
+      | "storageServices"
     >
   > {
   readonly findProblems: () => Promise<Problem[]>;

@@ -127,5 +127,6 @@ export const deletePackage = procedure({
   changes: "configuration",
   errors: ["NOT_FOUND", "FAILED_PRECONDITION"],
   meanings: { FAILED_PRECONDITION: "An app uses it, or another package depends on it" },
+  isRevised: true,
   http: { method: "DELETE", path: `${path}/{id}` },
 });

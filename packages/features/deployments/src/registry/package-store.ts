@@ -48,8 +48,9 @@ export class PackageStore {
   }
 
   async delete(versions: readonly Package[], call: CallContext): Promise<void> {
-    for (const { name: id, version } of versions)
-      await this.#versions.delete(this.#versions.kind.nameOf({ id, version }), asStepOf(call));
+    const names = versions.map(({ name: id, version }) => this.#versions.kind.nameOf({ id, version }));
+    this.#versions.requireRevisions(names, call);
+    for (const name of names) await this.#versions.delete(name, asStepOf(call));
   }
 
   #read({ changedAt, changedBy, spec }: Stored<PackageVersion>): StoredPackage | undefined {

@@ -135,5 +135,6 @@ export const deleteImage = procedure({
   output: z.null(),
   right: { verb: "delete", resource: "images" },
   changes: "configuration",
+  isRevised: true,
   http: { method: "DELETE", path },
 });

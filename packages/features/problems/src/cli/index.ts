@@ -1,12 +1,12 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
-import { dismissProblem, listProblems, restoreProblem } from "../contract/index.ts";
+import { dismissProblem, listDeletions, listProblems, restoreProblem } from "../contract/index.ts";
 import { conflictCommands } from "./conflicts.ts";
 import { problemsText } from "./problems-text.ts";
 
 export { problemsText };
 
 export const cli: FeatureCli = {
-  nouns: { conflicts: "mesh conflicts" },
+  nouns: { conflicts: "mesh conflicts", deletions: "mesh deletions" },
   commands: [
     command(listProblems, {
       text: async ({ items }) => problemsText(items),
@@ -22,5 +22,15 @@ export const cli: FeatureCli = {
     }),
     command([dismissProblem, restoreProblem], { example: "3f9a1c2e" }),
     ...conflictCommands,
+    command(listDeletions, {
+      emptyText: "Nothing was deleted",
+      rows: ({ items }) => items,
+      columns: [
+        { title: "Kind", of: ({ kind }) => kind },
+        { title: "Name", of: ({ key }) => Object.values(key).join(" ") },
+        { title: "Deleted", of: ({ deletedAt }) => deletedAt },
+        { title: "By", of: ({ deletedBy }) => deletedBy },
+      ],
+    }),
   ],
 };

@@ -1,2 +1,3 @@
 export * from "./conflicts.ts";
+export * from "./deletions.ts";
 export * from "./problems.ts";

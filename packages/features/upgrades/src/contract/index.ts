@@ -238,5 +238,6 @@ export const deletePackages = procedure({
   right: { verb: "delete", resource: "upgrades", name: "version" },
   changes: "configuration",
   effect: "destructive",
+  isRevised: true,
   http: { method: "DELETE", path: `${upgrades}/packages/{version}` },
 });

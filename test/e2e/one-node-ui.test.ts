@@ -1,4 +1,4 @@
-// Features: nodes, devices, machine, provisioning, jobs, locks, flags, logs, signatures
+// Features: nodes, devices, machine, provisioning, jobs, locks, flags, logs, signatures, problems, power, images, deployments
 import { afterAll, beforeAll, describe } from "vitest";
 import { capabilities, skipWithout } from "../capabilities.ts";
 import { launchBrowser } from "../support/browser.ts";

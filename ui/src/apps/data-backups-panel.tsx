@@ -1,8 +1,11 @@
 import {
   backUpData,
   type DataBackup,
+  type DataBackupPolicy,
+  dataBackupPolicies,
   listDataBackups,
   restoreData,
+  setDataBackupPolicy,
 } from "@pi-controller/deployments/contract";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -15,19 +18,33 @@ import { Checkbox } from "../forms/fields.tsx";
 import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
 import { LatestOperation } from "../operations/operation-panel.tsx";
 import { useLatestOperation } from "../operations/use-operation.ts";
+import type { Resource } from "../resources/resource.ts";
+import { useControls } from "../resources/use-controls.tsx";
 import { useLoaded, useNodes } from "../session/session-context.ts";
 import { useAppChanges } from "./parts.tsx";
+
+const policies: Resource<DataBackupPolicy> = {
+  noun: "backup setting",
+  contract: dataBackupPolicies.procedures,
+  get: listDataBackups,
+  within: "policy",
+  save: setDataBackupPolicy,
+  words: { edit: "Change" },
+  titleOf: () => "the backup settings",
+  fields: { enabled: {}, everyHours: {}, keep: {} },
+};
 
 /** The backups of a deployment's volumes and objects; nothing if it has neither. */
 export function DataBackupsPanel({ id }: { readonly id: string }) {
   const [client, nodes, changes] = [useClient(), useNodes(), useAppChanges()];
   const mayChange = useMay()("create", "deployments");
   const latest = useLatestOperation(id);
-  const { value } = useLoaded(
+  const { reload, value } = useLoaded(
     (peer, call) => peer.call(listDataBackups, { id }, call),
     [id, changes, latest.value?.state],
   );
   const [open, setOpen] = useState<DataBackup | "now" | null>(null);
+  const controls = useControls(policies, { scope: { id }, onChange: reload });
   if (!value || value.dataSets.length === 0) return null;
   const { dataSets, items, policy } = value;
   const dialog = { onDone: latest.reload, onClose: () => setOpen(null) };
@@ -68,7 +85,11 @@ export function DataBackupsPanel({ id }: { readonly id: string }) {
             }
           />
         )}
-        {mayChange && policy.enabled && <Button text="Back up now" onClick={() => setOpen("now")} />}
+        <div class="resource-buttons">
+          {mayChange && policy.enabled && <Button text="Back up now" onClick={() => setOpen("now")} />}
+          {controls.of(policy)}
+        </div>
+        {controls.rest}
       </Panel>
       {latest.value?.subject.type === "deployment" && <LatestOperation latest={latest} />}
       {open === "now" && (

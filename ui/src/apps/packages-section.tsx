@@ -20,11 +20,12 @@ type Package = z.output<typeof contract.listPackages.output>["items"][number];
 
 const packages = resourceOf({
   noun: "package",
-  contract,
+  contract: contract.packageVersions.procedures,
   list: contract.listPackages,
   create: contract.applyPackage,
   remove: contract.deletePackage,
   words: { add: "Add package" },
+  membersOf: ({ id, versions }) => versions.map((version) => ({ id, version })),
   draftOf: (_package?: Package) => ({ source: "" }),
   columns: [
     {

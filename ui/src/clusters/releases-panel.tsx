@@ -6,6 +6,7 @@ import {
   type ReleaseList,
   type ReleaseTransfer,
   releaseFileNameSchema,
+  releaseFiles,
   uploadReleaseFile,
 } from "@pi-controller/clusters/contract";
 import { parseInput } from "@pi-controller/schema";
@@ -43,7 +44,10 @@ export function ReleasesPanel() {
 
 const releases: Resource<ReleaseVersion> = {
   noun: "files",
+  // Without `undo`, since the nodes do not keep a deleted file.
+  contract: { history: releaseFiles.procedures.history },
   remove: deleteRelease,
+  membersOf: ({ files }) => files,
   useRemoval: ({ version }) => ({
     title: `Delete the K3s ${version} files?`,
     fields: (

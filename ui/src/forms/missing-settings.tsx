@@ -8,6 +8,9 @@ import { browserTimeZone } from "../time-zone/browser-time-zone.ts";
 import { TimeZoneField } from "../time-zone/time-zone-field.tsx";
 import { useBeforeSubmit } from "./submission.tsx";
 
+/** Another user may set it while this form is open. */
+const WHILE_UNSET = { ifMatch: "none" };
+
 interface Properties {
   readonly needsTimeZone: boolean;
   readonly needsLocation: boolean;
@@ -26,11 +29,11 @@ export function MissingSettings({ needsLocation, needsTimeZone, onTimeZone }: Pr
   useBeforeSubmit(async () => {
     if (!maySet) return;
     // The zone comes first, because the node can then suggest its city for an empty location.
-    if (lacksTimeZone) await client.call(setTimeZone, { timeZone }).then(reload);
+    if (lacksTimeZone) await client.call(setTimeZone, { timeZone }, WHILE_UNSET).finally(reload);
     if (!lacksLocation) return;
     if (location.trim() === "")
       throw fieldError("Invalid location", "location", "sunrise and sunset need your location");
-    replace(await client.call(setLocation, { location }));
+    replace(await client.call(setLocation, { location }, WHILE_UNSET).finally(reload));
   });
   if (mesh === null || !(lacksTimeZone || lacksLocation)) return null;
   const missing = [lacksTimeZone && "time zone", lacksLocation && "location"].filter(Boolean).join(" and ");

@@ -10,6 +10,7 @@ import { useLatestOperation } from "../operations/use-operation.ts";
 import { useChanges, useLoaded, useSession } from "../session/session-context.ts";
 import { PowerDialog } from "./power-dialog.tsx";
 import { PowerTable } from "./power-table.tsx";
+import { ProtectionsSection } from "./protections-section.tsx";
 
 /** Lists the nodes with their power state, and restarts or shuts down those that the user selects. */
 export function PowerPage() {
@@ -49,21 +50,14 @@ export function PowerPage() {
         )}
       </div>
       <LatestOperation latest={latest} />
-      <Section
-        title="Nodes"
-        lead="Restart or shut down the selected nodes, those with a label, or all. Protected nodes are skipped."
-      >
+      <Section title="Nodes" lead="Restart or shut down the selected nodes, those with a label, or all.">
         <LoadedContent loaded={loaded}>
           {({ items }) => (
-            <PowerTable
-              nodes={items}
-              selected={selected}
-              onSelect={mayStart ? setSelected : undefined}
-              onChange={loaded.reload}
-            />
+            <PowerTable nodes={items} selected={selected} onSelect={mayStart ? setSelected : undefined} />
           )}
         </LoadedContent>
       </Section>
+      {loaded.value !== null && <ProtectionsSection nodes={loaded.value.items} onChange={loaded.reload} />}
       {action !== null && (
         <PowerDialog
           action={action}

@@ -1,21 +1,9 @@
-import {
-  type NodePower,
-  type PowerState,
-  powerStateLabels,
-  protectNode,
-  unprotectNode,
-} from "@pi-controller/power/contract";
+import { type NodePower, type PowerState, powerStateLabels } from "@pi-controller/power/contract";
 import type { MembershipState } from "@pi-controller/schema";
-import { useState } from "preact/hooks";
-import { Button } from "../components/button.tsx";
 import { Icon } from "../components/icon.tsx";
 import { ListTable } from "../components/list-table.tsx";
-import { NodeName, useNodeName } from "../components/node-name.tsx";
-import { useClient, useMay } from "../context.ts";
-import { Checkbox, Field } from "../forms/fields.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
-import { useCreatingSave } from "../forms/revision.tsx";
-import { SubmissionError, useSubmission } from "../forms/submission.tsx";
+import { NodeName } from "../components/node-name.tsx";
+import { Checkbox } from "../forms/fields.tsx";
 
 const badgeLooks: Readonly<Record<PowerState, MembershipState>> = {
   on: "alive",
@@ -30,16 +18,9 @@ interface Properties {
   readonly selected: ReadonlySet<string>;
   /** Without it, the table has no checkboxes. */
   readonly onSelect: ((selected: ReadonlySet<string>) => void) | undefined;
-  /** Called after a protection has changed. */
-  readonly onChange: () => void;
 }
 
-export function PowerTable({ nodes, onChange, onSelect, selected }: Properties) {
-  const client = useClient();
-  const mayProtect = useMay()("update", "power");
-  const submission = useSubmission(onChange);
-  const [protecting, setProtecting] = useState<NodePower | null>(null);
-
+export function PowerTable({ nodes, onSelect, selected }: Properties) {
   const nameCell = ({ id, name }: NodePower) => {
     const label = <NodeName id={id} name={name} />;
     if (onSelect === undefined) return label;
@@ -51,37 +32,18 @@ export function PowerTable({ nodes, onChange, onSelect, selected }: Properties) 
       </Checkbox>
     );
   };
-  const protectionButton = (node: NodePower) => {
-    const unprotect = () => void submission.run(() => client.call(unprotectNode, { node: node.id }));
-    return node.protection === null ? (
-      <Button text="Protect…" of={node.name} onClick={() => setProtecting(node)} />
-    ) : (
-      <Button text="Unprotect" of={node.name} disabled={submission.busy} onClick={unprotect} />
-    );
-  };
-
   return (
-    <>
-      <SubmissionError of={submission} />
-      <ListTable
-        label="Power state of the nodes"
-        rows={nodes}
-        keyOf={({ id }) => id}
-        columns={[
-          { label: "Node", cell: nameCell },
-          { label: "State", cell: ({ state }) => <PowerBadge state={state} /> },
-          { label: "Cluster", cell: ({ cluster }) => cluster ?? "none" },
-          {
-            label: "Protected",
-            cell: ({ protection }) => (protection === null ? "no" : protection.reason || "yes"),
-          },
-        ]}
-        actions={mayProtect ? protectionButton : undefined}
-      />
-      {protecting !== null && (
-        <ProtectDialog node={protecting} onDone={onChange} onClose={() => setProtecting(null)} />
-      )}
-    </>
+    <ListTable
+      label="Power state of the nodes"
+      rows={nodes}
+      keyOf={({ id }) => id}
+      columns={[
+        { label: "Node", cell: nameCell },
+        { label: "State", cell: ({ state }) => <PowerBadge state={state} /> },
+        { label: "Cluster", cell: ({ cluster }) => cluster ?? "none" },
+        { label: "Protected", cell: ({ protection }) => (protection === null ? "no" : "yes") },
+      ]}
+    />
   );
 }
 
@@ -91,33 +53,5 @@ function PowerBadge({ state }: { readonly state: PowerState }) {
       <Icon name={badgeLooks[state]} />
       {powerStateLabels[state]}
     </span>
-  );
-}
-
-function ProtectDialog({ node, ...callbacks }: DialogCallbacks & { readonly node: NodePower }) {
-  const client = useClient();
-  const name = useNodeName(node);
-  const create = useCreatingSave(`A protection of ${name}`);
-  const [reason, setReason] = useState("");
-  return (
-    <FormDialog
-      title={`Protect ${name}`}
-      action="Protect"
-      busyText="Protecting…"
-      onSubmit={() =>
-        create(node.id, (options) => client.call(protectNode, { node: node.id, reason }, options))
-      }
-      {...callbacks}
-    >
-      <p>Restarts and shutdowns from this page will skip it. You can still restart it from its own page.</p>
-      <Field
-        label="Reason"
-        name="reason"
-        hint="Optional. Shown in every plan that skips it"
-        value={reason}
-        onInput={setReason}
-        autoFocus
-      />
-    </FormDialog>
   );
 }

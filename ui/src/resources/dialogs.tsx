@@ -11,12 +11,15 @@ import { useLoaded } from "../session/session-context.ts";
 import {
   type FormParts,
   type FormState,
+  findVerb,
   isSetting,
   type Kind,
   MISSING,
   needsPassword,
   type Resource,
+  readHistory,
   readLatest,
+  revisionAfter,
   titleOf,
   type Values,
   type Version,
@@ -64,13 +67,18 @@ export function WithVersion<Row extends object>(
     readonly children: (opened: Version<Row>) => ComponentChildren;
   },
 ) {
-  const { children, onClose, resource, row, scope } = given;
+  const { children, onClose, resource, row, rows = [], scope } = given;
   const known = { ...scope, ...row };
-  // Without a row there is nothing to fall back on, so the node's refusal is shown.
-  const isRead = useMayCall()(resource.get, known) || row === undefined;
-  const loaded = useLoaded((client, call) =>
-    readLatest(client, isRead ? resource : { noun: resource.noun }, known, call),
-  );
+  const mayCall = useMayCall();
+  const loaded = useLoaded(async (client, call): Promise<Version<Row>> => {
+    // Without a row there is nothing to fall back on, so the node's refusal is shown.
+    if (row === undefined || mayCall(resource.get, known)) return readLatest(client, resource, known, call);
+    if (!mayCall(findVerb(resource, "history"), known))
+      return readLatest(client, { noun: resource.noun }, known);
+    const members = resource.membersOf?.(row, rows) ?? [known];
+    const histories = await Promise.all(members.map((key) => readHistory(client, resource, key)));
+    return { row, revision: histories.map(revisionAfter) };
+  });
   const first = useRef<Version<Row> | null>(null);
   first.current ??= loaded.value;
   // One that has been deleted meanwhile opens as it was listed, and saving adds it again.

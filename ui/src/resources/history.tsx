@@ -1,49 +1,53 @@
 // A resource's revisions, and the ways back to an earlier one.
 import type { CoreClient } from "@pi-controller/client/core";
+import { type DeletionView, listDeletions } from "@pi-controller/problems/contract";
 import type { ProcedureDefinition } from "@pi-controller/procedures/contract";
 import { MeshError } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { Dialog } from "../components/dialog.tsx";
+import { LoadedTable } from "../components/list-table.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
+import { Ago } from "../components/time.tsx";
+import { UserName } from "../components/user-name.tsx";
 import { useClient } from "../context.ts";
-import { ConfirmPassword, Field, useDraft } from "../forms/fields.tsx";
-import { CONFIRMED, FormDialog } from "../forms/form.tsx";
+import { ConfirmPassword } from "../forms/fields.tsx";
+import { CONFIRMED } from "../forms/form.tsx";
 import { isStale } from "../forms/revision.tsx";
 import { SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { useLoaded } from "../session/session-context.ts";
 import type { DialogProperties } from "./dialogs.tsx";
 import { Author, Differences } from "./differences.tsx";
-import { labelOf } from "./labels.ts";
 import {
   findVerb,
+  historyFields,
   type Kind,
-  keyFields,
-  keyOf,
   needsPassword,
   pick,
+  type Revision,
+  readHistory,
   readLatest,
   revisionForUndo,
   specOf,
+  type Version,
 } from "./resource.ts";
 import { useMayCall } from "./use-revision.tsx";
-import { isSame, type Revision, undoTarget } from "./versions.ts";
+import { isSame, undoTarget } from "./versions.ts";
 
 /** The revisions that Undo has made in this tab, each with the one that it went back to. */
 const undone = new Map<string, string>();
 
 /** The revision is read first, so that an edit between the two requests makes it stale. */
-async function readHistory(client: CoreClient, resource: Kind, known: object) {
-  const history = findVerb(resource, "history") as ProcedureDefinition;
+async function readForUndo(client: CoreClient, resource: Kind, known: object) {
   const latest = await readLatest(client, resource, known);
-  const { items } = (await client.call(history, keyOf(history, known))) as { items: Revision[] };
-  return { row: latest.row, revision: revisionForUndo(resource, latest), items };
+  const items = await readHistory(client, resource, known);
+  return { row: latest.row, revision: revisionForUndo(resource, latest, items), items };
 }
 
 async function goBack(
   client: CoreClient,
   resource: Kind,
-  { ifMatch, input }: { readonly ifMatch: string | undefined; readonly input: object },
+  { ifMatch, input }: { readonly ifMatch: Version<object>["revision"]; readonly input: object },
 ): Promise<Revision> {
   const undo = findVerb(resource, "undo") as ProcedureDefinition;
   const fields = pick(input, Object.keys(undo.input.shape));
@@ -72,24 +76,19 @@ export async function undoLast(
   resource: Kind,
   shown: object,
 ): Promise<Revision | undefined> {
-  const nothingEarlier = new MeshError("NOT_FOUND", "There is no earlier version");
-  const {
-    items,
-    revision: ifMatch,
-    row,
-  } = await readHistory(client, resource, shown).catch((error: unknown) => {
-    throw error instanceof MeshError && error.code === "NOT_FOUND" ? nothingEarlier : error;
-  });
+  const { items, revision: ifMatch, row } = await readForUndo(client, resource, shown);
+  const key = pick(shown, historyFields(resource));
   const seen = specOf(resource, shown);
   // After an undo, the list may not have been read again yet.
   const isSeen =
-    undone.has(items[0]?.revisionId ?? "") || isSame(seen, pick(row ?? shown, Object.keys(seen)));
+    undone.has(items[0]?.revisionId ?? "") ||
+    isSame(seen, pick({ ...key, ...(row ?? shown) }, Object.keys(seen)));
   if (!isSeen && items[0]?.spec !== null) throw changedMeanwhile(resource);
   const target = undoTarget(items, undone);
   // What cannot be removed, such as a policy, had a value before its first edit.
   const hasDefault = resource.remove === undefined && items.length === 1;
-  if (target === undefined && !hasDefault) throw nothingEarlier;
-  const input = { ...keyOf(findVerb(resource, "undo"), shown), to: target?.revisionId };
+  if (target === undefined && !hasDefault) throw new MeshError("NOT_FOUND", "There is no earlier version");
+  const input = { ...key, to: target?.revisionId };
   const made = await goBack(client, resource, { ifMatch, input });
   undone.set(made.revisionId, target?.revisionId ?? "default");
   return target;
@@ -103,12 +102,12 @@ export function HistoryDialog(given: Properties & { readonly known: object; read
   const client = useClient();
   const undo = findVerb(resource, "undo");
   const mayRestore = useMayCall()(undo, known);
-  const loaded = useLoaded((peer) => readHistory(peer, resource, known));
+  const loaded = useLoaded((peer) => readForUndo(peer, resource, known));
   const restoring = useSubmission(onDone);
   const [password, setPassword] = useState("");
   const asksPassword = mayRestore && undo !== undefined && needsPassword(undo);
   const restore = ({ revisionId: to }: Revision) => {
-    const input = { ...keyOf(undo, known), to, ...(asksPassword && { password }) };
+    const input = { ...pick(known, historyFields(resource)), to, ...(asksPassword && { password }) };
     return goBack(client, resource, { ifMatch: loaded.value?.revision, input }).finally(loaded.reload);
   };
   const entry = (revision: Revision, index: number, all: readonly Revision[]) => {
@@ -144,13 +143,15 @@ export function HistoryDialog(given: Properties & { readonly known: object; read
       <div class="stack">
         <SubmissionError of={restoring} what="Cannot restore" />
         {asksPassword && <ConfirmPassword value={password} onInput={setPassword} />}
-        {loaded.error?.code === "NOT_FOUND" ? (
-          <p>It has no history.</p>
-        ) : (
-          <LoadedContent loaded={loaded}>
-            {({ items }) => <ol class="plain revisions">{items.map(entry)}</ol>}
-          </LoadedContent>
-        )}
+        <LoadedContent loaded={loaded}>
+          {({ items }) =>
+            items.length === 0 ? (
+              <p>It has no history.</p>
+            ) : (
+              <ol class="plain revisions">{items.map(entry)}</ol>
+            )
+          }
+        </LoadedContent>
       </div>
       <div class="actions">
         <Button text="Close" onClick={onClose} />
@@ -159,28 +160,33 @@ export function HistoryDialog(given: Properties & { readonly known: object; read
   );
 }
 
-/** Asks for the name of a deleted resource, which no list has, and opens its history. */
+/** Lists the deleted resources of a kind, and opens the history of one. */
 export function BringBackDialog(given: Properties) {
   const { onClose, resource, scope = {} } = given;
-  const client = useClient();
-  const asked = keyFields(findVerb(resource, "history")).filter((name) => !(name in scope));
-  const [draft, field] = useDraft<Record<string, string>>(
-    Object.fromEntries(asked.map((name) => [name, ""])),
+  const loaded = useLoaded(async (client, call) =>
+    (await client.call(listDeletions, {}, call)).items.filter(
+      ({ key, undo }) => undo === findVerb(resource, "undo")?.name && isSame(key, { ...key, ...scope }),
+    ),
   );
-  const [isFound, setFound] = useState(false);
-  const known = { ...scope, ...Object.fromEntries(asked.map((name) => [name, draft[name]?.trim()])) };
-  if (isFound) return <HistoryDialog {...given} known={known} title={Object.values(draft).join("/")} />;
+  const [chosen, choose] = useState<DeletionView | null>(null);
+  if (chosen !== null) return <HistoryDialog {...given} known={chosen.key} title={chosen.title} />;
   return (
-    <FormDialog
-      title={`Bring back a deleted ${resource.noun}`}
-      action="Show history"
-      busyText="Looking…"
-      onSubmit={() => readHistory(client, resource, known).then(() => setFound(true))}
-      onClose={onClose}
-    >
-      {asked.map((name) => (
-        <Field key={name} {...field(name)} value={draft[name] ?? ""} label={labelOf(name, resource.noun)} />
-      ))}
-    </FormDialog>
+    <Dialog title={`Bring back a deleted ${resource.noun}`} wide onClose={onClose}>
+      <LoadedTable
+        label={`Deleted ${resource.noun}s`}
+        loaded={loaded}
+        keyOf={({ key }) => JSON.stringify(key)}
+        empty={<p>No {resource.noun} has been deleted.</p>}
+        columns={[
+          { label: "Name", cell: ({ title }) => title },
+          { label: "Deleted", cell: ({ deletedAt }) => <Ago timestamp={deletedAt} /> },
+          { label: "By", cell: ({ deletedBy }) => <UserName name={deletedBy} /> },
+        ]}
+        actions={(each) => <Button text="History" of={`of ${each.title}`} onClick={() => choose(each)} />}
+      />
+      <div class="actions">
+        <Button text="Close" onClick={onClose} />
+      </div>
+    </Dialog>
   );
 }

@@ -18,7 +18,7 @@ export interface Kind<Row extends object = object> {
   /** The exports of the kind's contract, or its declaration's `procedures`, among which the page finds `history` and `undo`. */
   readonly contract?: object;
   readonly list?: ProcedureDefinition;
-  /** Reads one with its revision. Its path has no fields if the mesh has only one. */
+  /** Reads one with its revision, which otherwise comes from its history. Its path has no fields if the mesh has only one. */
   readonly get?: ProcedureDefinition;
   /** For a kind whose `save` does not create. */
   readonly create?: ProcedureDefinition;
@@ -32,17 +32,23 @@ export interface Kind<Row extends object = object> {
   readonly words?: { readonly add?: string; readonly edit?: string; readonly remove?: string };
   /** By default, its key. */
   titleOf?(row: Row): string;
+  /** For a row that stands for several resources, such as a package for its versions: the key of each. */
+  membersOf?(row: Row, rows: readonly Row[]): readonly object[];
   mayEdit?(row: Row): boolean;
   mayRemove?(row: Row): boolean;
   /** Adjusts the form that is generated from the schema. Only the fields named here are shown, in this order. */
   readonly fields?: Readonly<Record<string, FieldOptions>>;
   /** For a kind whose editor is a page. That page saves through `useRevision`. */
   editorPath?(row: Row | undefined): string;
+  /** Set if `undo` cannot bring back a removed one. */
+  readonly isRemovalFinal?: true;
   /** Says what removing it does. */
   useRemoval?(row: Row): FormParts;
 }
 
 export interface Resource<Row extends object, Draft extends object = Values> extends Kind<Row> {
+  /** Required, so that a kind without `get` has a revision too. */
+  readonly contract: object;
   /** By default, the first fields of the schema. */
   readonly columns?: readonly Column<Row>[];
   /** With `useForm`, it replaces the generated form. @param row undefined for a new one */
@@ -159,19 +165,47 @@ export function needsPassword({ input }: ProcedureDefinition): boolean {
   return password?.safeParse(undefined).success === false;
 }
 
+/** An entry of a kind's history. */
+export interface Revision {
+  readonly revision: number;
+  readonly revisionId: string;
+  readonly changedAt: string;
+  readonly changedBy: string;
+  readonly state: "current" | "overruled" | "replaced";
+  /** Null for a deletion. */
+  readonly spec: Values | null;
+}
+
 /** A resource as it was read. */
 export interface Version<Row> {
   /** Undefined if it does not exist. */
   readonly row: Row | undefined;
-  /** Undefined if the kind has no revisions, or the user may not read them. */
-  readonly revision: string | undefined;
+  /** One for each of a row's members. Undefined if the kind has no revisions, or the user may not read them. */
+  readonly revision: string | readonly string[] | undefined;
 }
 
 export const MISSING: Version<never> = { row: undefined, revision: "none" };
 
+/** The fields that identify a resource to its history and undo. */
+export function historyFields(kind: Kind): string[] {
+  return Object.keys(findVerb(kind, "history")?.input.shape ?? {});
+}
+
+/** Newest first, and empty if it has never been saved. @param known has the fields of the key */
+export async function readHistory(client: CoreClient, kind: Kind, known: object): Promise<Revision[]> {
+  const history = findVerb(kind, "history") as ProcedureDefinition;
+  const read = await client.call(history, pick(known, historyFields(kind))).catch(unlessMissing);
+  return (read as { items: Revision[] } | undefined)?.items ?? [];
+}
+
+/** The revision that is in effect after a history. */
+export function revisionAfter([latest]: readonly Revision[]): string {
+  return latest?.spec ? latest.revisionId : "none";
+}
+
 /** The node compares an undo with the stored revision, which a tag that is computed from the response never equals. */
-export function revisionForUndo({ get }: Kind, { revision }: Version<object>): string | undefined {
-  return get?.http?.revisedPart === undefined ? revision : undefined;
+export function revisionForUndo({ get }: Kind, { revision }: Version<object>, history: readonly Revision[]) {
+  return (get?.http?.revisedPart === undefined ? revision : undefined) ?? revisionAfter(history);
 }
 
 /** @param known has the fields of the key. `output` is the whole response, with what is not `within` */
@@ -181,14 +215,17 @@ export async function readLatest<Row extends object>(
   known: object,
   call: CallOptions = {},
 ): Promise<Version<Row> & { readonly output?: unknown }> {
-  const listed = { row: known as Row, revision: (known as { revisionId?: string }).revisionId };
-  if (get === undefined) return listed;
-  try {
-    const { revision, value: output } = await client.callWithRevision(get, keyOf(get, known), call);
-    const row = within === undefined ? output : (output as Values)[within];
-    return { row: (row ?? undefined) as Row | undefined, revision: revision || undefined, output };
-  } catch (error) {
-    if (error instanceof MeshError && error.code === "NOT_FOUND") return MISSING;
-    throw error;
-  }
+  if (get === undefined) return { row: known as Row, revision: (known as Partial<Revision>).revisionId };
+  const read = await client.callWithRevision(get, keyOf(get, known), call).catch(unlessMissing);
+  if (read === undefined) return MISSING;
+  const row = within === undefined ? read.value : (read.value as Values)[within];
+  return {
+    row: (row ?? undefined) as Row | undefined,
+    revision: read.revision || undefined,
+    output: read.value,
+  };
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof MeshError) || error.code !== "NOT_FOUND") throw error;
 }

@@ -10,15 +10,15 @@ import { Author } from "./differences.tsx";
 import { BringBackDialog, HistoryDialog, undoLast } from "./history.tsx";
 import {
   findVerb,
+  historyFields,
   isSetting,
   type Kind,
-  keyFields,
   needsPassword,
   type Resource,
+  type Revision,
   titleOf,
 } from "./resource.ts";
 import { useMayCall } from "./use-revision.tsx";
-import type { Revision } from "./versions.ts";
 
 export interface ControlOptions<Row> {
   /** Fields of the key that the page decides, such as a cluster. */
@@ -64,8 +64,12 @@ export function useControls<Row extends object, Draft extends object>(
   const isOne = isSetting(resource);
   const may = (procedure: typeof undo, row?: Row) => mayCall(procedure, { ...scope, ...row });
   const mayRead = (row?: Row) => may(history, row) && (resource.get === undefined || may(resource.get, row));
+  // A row that stands for several resources has no history of its own.
+  const hasHistory = (row: Row) =>
+    mayRead(row) && historyFields(resource).every((field) => field in row || field in scope);
   // With a password, the way back is through the history.
-  const mayUndo = (row: Row) => undo !== undefined && !needsPassword(undo) && may(undo, row) && mayRead(row);
+  const mayUndo = (row: Row) =>
+    undo !== undefined && !needsPassword(undo) && may(undo, row) && hasHistory(row);
   const show = (opens: Open<Row>) => {
     const path = opens.dialog === "edit" ? resource.editorPath?.(opens.row) : undefined;
     if (path === undefined) setOpen(opens);
@@ -98,7 +102,7 @@ export function useControls<Row extends object, Draft extends object>(
         {isEditable && may(resource.save, row) && button(edit, { dialog: "edit", row }, { of })}
         {isEditable && !isFirst && mayUndo(row) && undoButton(row)}
         {(isEditable || isRemovable) &&
-          mayRead(row) &&
+          hasHistory(row) &&
           button("History", { dialog: "history", row }, { of: `of ${title}` })}
         {isRemovable &&
           may(resource.remove, row) &&
@@ -106,13 +110,11 @@ export function useControls<Row extends object, Draft extends object>(
       </>
     );
   };
-  // Nobody knows the id of a deleted resource.
-  const hasName = !keyFields(history).includes("id");
   const general = (
     <>
       {isOne
         ? mayRead() && button("History", { dialog: "history" }, { of: `of the ${resource.noun}` })
-        : hasName &&
+        : resource.isRemovalFinal !== true &&
           may(undo) &&
           mayRead() &&
           button("Bring back…", { dialog: "bring-back" }, { of: `a deleted ${resource.noun}` })}
@@ -120,7 +122,9 @@ export function useControls<Row extends object, Draft extends object>(
     </>
   );
   const done = (removed?: Row) => {
-    setLast(removed !== undefined && mayUndo(removed) ? { row: removed } : null);
+    setLast(
+      removed !== undefined && resource.isRemovalFinal !== true && mayUndo(removed) ? { row: removed } : null,
+    );
     onChange();
   };
   const dialog = { resource, rows, scope, onDone: () => done(), onClose: () => setOpen(null) };

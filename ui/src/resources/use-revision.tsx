@@ -15,13 +15,14 @@ import {
   keyOf,
   MISSING,
   needsPassword,
+  type Revision,
+  readHistory,
   readLatest,
   type Send,
   specOf,
   type Values,
   type Version,
 } from "./resource.ts";
-import type { Revision } from "./versions.ts";
 
 /** Returns a function that tells whether the user may call a procedure. Without a row, they need the right for all names. */
 export function useMayCall(): (procedure: ProcedureDefinition | undefined, row?: object) => boolean {
@@ -75,14 +76,12 @@ export function useRevision<Row extends object>(
   const seen = refusal?.latest ?? opened;
   const known = { ...scope, ...opened.row };
   const catchUp = async () => {
-    const history = findVerb(resource, "history");
     const latest = await readLatest(client, resource, known);
     // The author is a detail, without which the notice is still right.
-    const revisions =
-      history && mayCall(history, known)
-        ? await client.call(history, keyOf(history, known)).catch(() => undefined)
-        : undefined;
-    setRefusal({ before: seen, latest, edit: (revisions as { items: Revision[] } | undefined)?.items[0] });
+    const [edit] = mayCall(findVerb(resource, "history"), known)
+      ? await readHistory(client, resource, known).catch(() => [])
+      : [];
+    setRefusal({ before: seen, latest, edit });
     if (latest.row !== undefined) onNewer?.(latest.row);
   };
   const send: Send = async (procedure, fields, isNew = opened.row === undefined && !isSetting(resource)) => {
@@ -102,6 +101,11 @@ export function useRevision<Row extends object>(
         throw new MeshError(
           "ALREADY_EXISTS",
           `This ${resource.noun} already exists. To change it, cancel and edit it`,
+        );
+      if (resource.get === undefined)
+        throw new MeshError(
+          "FAILED_PRECONDITION",
+          "Somebody else has just changed this. Cancel, and check it",
         );
       await catchUp();
       throw EXPLAINED;

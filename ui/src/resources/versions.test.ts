@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { differencesOf, merged, type Revision, undoTarget } from "./versions.ts";
+import type { Revision } from "./resource.ts";
+import { differencesOf, merged, undoTarget } from "./versions.ts";
 
 /** The revisions `r1`, `r2` and so on, newest first. */
 function historyOf(...values: (string | null)[]): Revision[] {

@@ -2,18 +2,7 @@
 import type { Rule } from "@pi-controller/schema";
 import { ruleText } from "../security/roles/rules.ts";
 import { labelOf } from "./labels.ts";
-import type { Values } from "./resource.ts";
-
-/** An entry of a kind's history. */
-export interface Revision {
-  readonly revision: number;
-  readonly revisionId: string;
-  readonly changedAt: string;
-  readonly changedBy: string;
-  readonly state: "current" | "overruled" | "replaced";
-  /** Null for a deletion. */
-  readonly spec: Values | null;
-}
+import type { Revision, Values } from "./resource.ts";
 
 /** Ignores the order of keys, and the difference between null and a missing field. */
 export function isSame(one: unknown, other: unknown): boolean {
@@ -59,7 +48,9 @@ export interface Difference {
 /** With this many unchanged lines, a list shows only the others. */
 const MAX_SAME_LINES = 8;
 /** A spec has only the digest of a secret, which tells a reader nothing. */
-const DIGEST = /^secrets?$|Hash$|[dD]igest$/;
+const DIGEST = /^secrets?$|Hash$|Digest$/;
+/** Its start is enough to tell two apart. */
+const SHA_256 = /^((?:sha256:)?[0-9a-f]{12})[0-9a-f]{52}$/;
 
 /** @param names the names of nodes by their ids */
 export function differencesOf(
@@ -93,7 +84,8 @@ export function differencesOf(
 /** A value in words: a line for each item of a list. There are none if it is empty. */
 export function linesOf(field: string, value: unknown, names: ReadonlyMap<string, string>): string[] {
   if (value === undefined || value === null || value === "") return [];
-  if (typeof value === "string") return (names.get(value) ?? value).trimEnd().split("\n");
+  if (typeof value === "string")
+    return (names.get(value) ?? value.replace(SHA_256, "$1…")).trimEnd().split("\n");
   // A flag's value is data, whose spelling matters.
   if (field === "value" || typeof value === "number") return [JSON.stringify(value)];
   if (!isObject(value)) return [value === true ? "yes" : "no"];

@@ -27,6 +27,7 @@ const joinTokens = resourceOf({
   noun: "token",
   list: listJoinTokens,
   create: createJoinToken,
+  contract: {},
   remove: revokeJoinToken,
   words: { add: "New join token", remove: "Revoke" },
   draftOf: (_token?: JoinTokenView) => ({ label: "", uses: "1", hours: "24", rows: rowsOf({}) }),

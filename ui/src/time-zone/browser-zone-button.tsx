@@ -11,12 +11,12 @@ interface Properties {
   readonly onNote: (text: string) => void;
 }
 
-/** Gives the mesh this browser's time zone. */
+/** Gives the mesh this browser's time zone, unless it has got one meanwhile. */
 export function BrowserZoneButton({ submission, onNote }: Properties) {
   const client = useClient();
   const timeZone = browserTimeZone();
   const accept = async () => {
-    const { inOtherZones } = await client.call(setTimeZone, { timeZone });
+    const { inOtherZones } = await client.call(setTimeZone, { timeZone }, { ifMatch: "none" });
     const kept = otherZonesText(inOtherZones);
     if (kept !== null) onNote(`The time zone is now ${timeZone}. ${kept}`);
   };

@@ -1,5 +1,5 @@
 import { parseInput } from "@pi-controller/schema";
-import { deletePackages, uploadPackage } from "@pi-controller/upgrades/contract";
+import { deletePackages, peerPackages, uploadPackage } from "@pi-controller/upgrades/contract";
 import { useState } from "preact/hooks";
 import { ListTable } from "../components/list-table.tsx";
 import { formatBytes } from "../format/quantity.ts";
@@ -12,7 +12,10 @@ import type { PackageVersion } from "./package-versions.ts";
 
 const versions: Resource<PackageVersion> = {
   noun: "packages",
+  // Without `undo`, since the nodes do not keep a deleted file.
+  contract: { history: peerPackages.procedures.history },
   remove: deletePackages,
+  membersOf: ({ architectures, version }) => architectures.map((architecture) => ({ version, architecture })),
   useRemoval: ({ version }) => ({
     title: `Delete the ${version} packages?`,
     fields: <p>They are deleted from all nodes. Nodes that run this version keep it.</p>,

@@ -5,6 +5,7 @@ import {
   putRole,
   removeRole,
   removeUser,
+  roleHistory,
 } from "@pi-controller/access/contract";
 import type { RoleView } from "@pi-controller/schema";
 import { useState } from "preact/hooks";
@@ -115,6 +116,7 @@ interface DialogProperties extends DialogCallbacks {
 function ChangeDialog({ member, ...dialog }: DialogProperties) {
   const resource = resourceOf({
     noun: "role",
+    contract: { history: roleHistory },
     get: getRole,
     save: putRole,
     draftOf(role: RoleView | undefined): MemberRights {

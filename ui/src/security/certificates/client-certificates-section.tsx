@@ -39,6 +39,7 @@ const certificates = resourceOf({
   noun: "certificate",
   list: listClientCertificates,
   create: issueClientCertificate,
+  contract: {},
   remove: revokeClientCertificate,
   words: { add: "New client certificate", remove: "Revoke" },
   draftOf: (_certificate?: ClientCertificateView) => ({ name: "", userId: "", request: "", days: "365" }),

@@ -17,6 +17,7 @@ const texts: Readonly<Record<SecondFactorRequirement, string>> = {
 
 const requirement: Resource<{ readonly requiredOf: SecondFactorRequirement }> = {
   noun: "requirement",
+  contract: {},
   get: getSecondFactorPolicy,
   save: requireSecondFactor,
   words: { edit: "Set requirement" },

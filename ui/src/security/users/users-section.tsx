@@ -45,6 +45,7 @@ const users = resourceOf({
   create: contract.createUser,
   save: contract.updateUser,
   remove: contract.removeUser,
+  isRemovalFinal: true,
   words: { add: "New user", edit: "Change", remove: "Remove" },
   draftOf: userDraft,
   titleOf: ({ name }) => name,

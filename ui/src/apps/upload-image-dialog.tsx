@@ -1,10 +1,9 @@
-import { deleteImage, type Image, MAX_IMAGE_BYTES, uploadImages } from "@pi-controller/images/contract";
+import { MAX_IMAGE_BYTES, uploadImages } from "@pi-controller/images/contract";
 import { useState } from "preact/hooks";
-import { useClient } from "../context.ts";
 import { formatBytes } from "../format/quantity.ts";
 import { Field, FileField } from "../forms/fields.tsx";
 import { UploadDialog } from "../forms/files.tsx";
-import { type DialogCallbacks, FormDialog } from "../forms/form.tsx";
+import type { DialogCallbacks } from "../forms/form.tsx";
 
 export function UploadImageDialog(dialog: DialogCallbacks) {
   const [file, setFile] = useState<File | null>(null);
@@ -33,27 +32,5 @@ export function UploadImageDialog(dialog: DialogCallbacks) {
         onInput={setName}
       />
     </UploadDialog>
-  );
-}
-
-export function DeleteImageDialog({
-  image: { current, digest, name },
-  ...dialog
-}: DialogCallbacks & { readonly image: Image }) {
-  const client = useClient();
-  return (
-    <FormDialog
-      {...dialog}
-      title={`Delete ${name}?`}
-      action="Delete image"
-      busyText="Deleting…"
-      danger
-      onSubmit={() => client.call(deleteImage, { name: current ? name : `${name}@${digest}` })}
-    >
-      <p>
-        {current ? "All uploads of this tag are" : "This upload is"} removed from all nodes. An image that a
-        deployment uses cannot be deleted.
-      </p>
-    </FormDialog>
   );
 }

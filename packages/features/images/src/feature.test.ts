@@ -1,3 +1,4 @@
+import { ForgedEdits } from "@pi-controller/feature/testing";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type Image, uploads } from "./contract/index.ts";
 import { ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
@@ -47,6 +48,18 @@ async function upload(layer: string, architecture = "arm64"): Promise<Image> {
 }
 
 describe("an uploaded image", () => {
+  it("gets its tag although a member has forged an upload with a huge sequence number", async () => {
+    await upload("one");
+    const forger = new ForgedEdits(mesh.node("second"), uploads.kind);
+    const edit = forger.all()[0] ?? expect.fail("No edit");
+    const content = { ...edit.content, digest: `sha256:${"0".repeat(64)}`, sequence: 2 ** 48 - 1 };
+    const name = uploads.nameOf(content);
+    await mesh.run(forger.put(forger.altered(edit, { id: name, name, content })));
+    const digests = [];
+    for (const layer of ["two", "three", "four", "five"]) digests.push((await upload(layer)).digest);
+    expect(new Set(digests).size).toBe(4);
+  });
+
   it("is imported by every cluster node and is visible to the planner", async () => {
     const image = await upload("one");
     await statesBecome("ready", "ready");

@@ -177,10 +177,10 @@ export class ImageLibrary implements UploadedImages {
     caller: CallContext,
   ): Promise<void> {
     const earlier = (await this.#catalog.read()).images.filter((image) => image.name === name);
+    // Unverified uploads count too, because other nodes may have accepted them. But a forged one must not use up the numbers.
+    const counted = earlier.filter(({ isAccepted, sequence }) => isAccepted || sequence < 2 ** 48);
     const upload = {
-      // Unconfirmed uploads count too, because other nodes may have accepted them. The cap guards against a forged number.
-      sequence:
-        1 + Math.max(0, ...earlier.map(({ sequence }) => sequence).filter((value) => value < 2 ** 48)),
+      sequence: 1 + Math.max(0, ...counted.map(({ sequence }) => sequence)),
       file: { sha256: file.sha256, bytes: file.bytes },
       architectures: [...architectures],
       by: caller.requester.userName,

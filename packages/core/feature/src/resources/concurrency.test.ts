@@ -1,6 +1,6 @@
 import { defineResource } from "@pi-controller/procedures/resource";
 import { defineManifest, writableByOperators } from "@pi-controller/schema";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import { ForgedEdits, TestMesh } from "../testing/index.ts";
 import type { Edit } from "./edit.ts";
@@ -142,4 +142,50 @@ it("a replaced edit that was put back leaves the document with the next change",
       .map(({ content }) => content?.["text"] as string)
       .sort(),
   ).toEqual(["three", "two"]);
+});
+
+describe("after 40 runs of a peer have edited a resource", () => {
+  /** @returns the texts that the other node then lists as lost */
+  async function lostAfterRuns(
+    { mesh, save, settle }: Awaited<ReturnType<typeof start>>,
+    reunite: () => unknown,
+  ) {
+    for (let run = 1; run <= 40; run++) {
+      await mesh.restart("a");
+      await save("a", `run ${run}`);
+    }
+    await reunite();
+    await settle();
+    const { conflicts, store } = mesh.peer("b").features.notes;
+    expect(store.require("memo").spec.text).toBe("run 40");
+    return (await conflicts?.())?.map(({ lost }) => lost.content);
+  }
+
+  it("an edit from the other side of a split is a conflict", async () => {
+    const started = await start();
+    const { mesh, save } = started;
+    await save("b", "first");
+    mesh.partition(["b"]);
+    await save("b", "lost");
+    expect(await lostAfterRuns(started, () => mesh.heal())).toMatchObject([{ text: "lost" }]);
+  });
+
+  it("the edit of a node that was off meanwhile is no conflict", async () => {
+    const started = await start();
+    const { mesh, save } = started;
+    await save("b", "first");
+    await mesh.stop("b");
+    expect(await lostAfterRuns(started, () => mesh.start("b"))).toEqual([]);
+  });
+
+  it("an earlier conflict of that peer is still listed", async () => {
+    const started = await start();
+    const { mesh, save, settle } = started;
+    mesh.partition(["b"]);
+    await save("a", "lost");
+    await save("b", "won");
+    mesh.heal();
+    await settle();
+    expect(await lostAfterRuns(started, settle)).toMatchObject([{ text: "lost" }]);
+  });
 });

@@ -182,49 +182,6 @@ describe("after a split", () => {
   });
 });
 
-describe("after 40 runs of a peer have edited a resource", () => {
-  async function editInRuns({ mesh, save }: Awaited<ReturnType<typeof start>>, at: string) {
-    for (let run = 1; run <= 40; run++) {
-      await mesh.restart(at);
-      await save(at, `run ${run}`);
-    }
-  }
-
-  it("an edit from the other side of a split is a conflict", async () => {
-    const started = await start();
-    const { conflictsAt, heal, mesh, save } = started;
-    await save("b", "first");
-    mesh.partition(["b"]);
-    await save("b", "lost");
-    await editInRuns(started, "a");
-    await heal();
-    for (const at of "ab")
-      expect(await conflictsAt(at)).toMatchObject([{ lost: { content: { text: "lost" } } }]);
-  });
-
-  it("the edit of a node that was off meanwhile is no conflict", async () => {
-    const started = await start();
-    const { conflictsAt, mesh, save, settle, textAt } = started;
-    await save("b", "first");
-    await mesh.stop("b");
-    await editInRuns(started, "a");
-    await mesh.start("b");
-    await settle();
-    expect([textAt("b"), await conflictsAt("b")]).toEqual(["run 40", []]);
-  });
-
-  it("an earlier conflict of that node is still listed", async () => {
-    const started = await start();
-    const { conflictsAt, heal, mesh, save } = started;
-    mesh.partition(["b"]);
-    await save("a", "lost");
-    await save("b", "won");
-    await heal();
-    await editInRuns(started, "a");
-    expect(await conflictsAt("b")).toMatchObject([{ lost: { content: { text: "lost" } } }]);
-  });
-});
-
 describe("a reference", () => {
   async function linked() {
     const started = await start();

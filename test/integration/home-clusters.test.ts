@@ -66,7 +66,10 @@ it("creates a cluster and a flag, after which neither the file nor an export cha
 
 it("changes a cluster's description, but only reports another version", async () => {
   const changed = HOME.replace(OLDER, `${NEWER}, description: Bench`);
-  expect((await apply(changed)).notes).toContain(`Cluster lab keeps its version ${OLDER}`);
+  expect(await apply(changed)).toMatchObject({
+    code: 1,
+    notes: expect.stringContaining(`Cluster lab keeps its version ${OLDER}`),
+  });
   expect((await pictl("export")).printed).toContain(`description: Bench\n    version: "${OLDER}"`);
 });
 

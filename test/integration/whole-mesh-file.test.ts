@@ -1,12 +1,14 @@
 // The home file of a mesh that has one of every kind. Each test continues from the one before.
 // Features: all
 import { join } from "node:path";
+import { removeRole, updateUser } from "@pi-controller/access/contract";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { kinds } from "@pi-controller/client/kinds";
 import { fileProcedures } from "@pi-controller/procedures/resource-file";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { sectionKeyOf } from "../../packages/cli/src/home/declared.ts";
 import { run } from "../../packages/cli/src/run.ts";
+import { allCommands } from "../../packages/cli/src/tree/tree.ts";
 import { Cleanup } from "../support/peer-process.ts";
 import { clientOf } from "../support/pins.ts";
 import { makePlainKinds } from "../support/plain-kinds.ts";
@@ -41,6 +43,12 @@ beforeAll(async () => {
     password: author.password,
   });
   await send("POST", "flags/holiday/overrides", { node: homeId, value: false });
+  await send("POST", "api-tokens", {
+    name: "deploy",
+    expiresInDays: 30,
+    scope: [{ verbs: ["get"], resources: ["devices"] }],
+    password: author.password,
+  });
   exported = (await pictl(["export"])).printed;
 }, 10 * PATIENCE_MS);
 
@@ -60,8 +68,13 @@ async function pictl(args: readonly string[], input = "", env: NodeJS.ProcessEnv
 const apply = (text: string, env?: NodeJS.ProcessEnv) =>
   pictl(["apply", "-f", "-", "--prune", "--yes"], text, env);
 
-it("has a section for every kind, and for users and roles", () => {
-  const keys = [...kinds.map(sectionKeyOf), "users", "roles"];
+const withPassword = (env: NodeJS.ProcessEnv = {}) => ({
+  ...env,
+  PICTL_PASSWORD: scene.home.access.password,
+});
+
+it("has a section for every kind, and for users, roles and tokens", () => {
+  const keys = [...kinds.map(sectionKeyOf), "users", "roles", "apiTokens"];
   expect(keys.filter((key) => !new RegExp(`^${key}:`, "m").test(exported))).toEqual([]);
 });
 
@@ -79,12 +92,37 @@ it("changes nothing, and needs no password", async () => {
 it("has only items that a node would store as they are", async () => {
   const client = clientOf(scene.home);
   for (const kind of kinds) {
-    const { list, save } = fileProcedures(kind);
-    for (const { item, revision } of save ? (await client.call(list, {})).items : []) {
+    const { list, preview } = fileProcedures(kind);
+    for (const { item, revision } of preview ? (await client.call(list, {})).items : []) {
       const key = Object.fromEntries(kind.key.map((field) => [field, item[field]]));
-      const tried = save && (await client.call(save, { ...key, item, revision, dryRun: true }).catch(String));
-      expect.soft(tried, kind.kind).toEqual({ item, warnings: [] });
+      const tried = preview && (await client.call(preview, { ...key, item, revision }).catch(String));
+      expect.soft(tried, kind.kind).toEqual({ item, losesSecret: false });
     }
+  }
+});
+
+it.each([
+  /^backupTargets:\n.*\n +node: pi-.\n +place: /m,
+  /^ {4}name: deploy\n {4}scope:/m,
+  /^backupPolicies:\n {2}- id: hello\n {4}keep: 3/m,
+])("has the fields %s", (fields) => {
+  expect(exported).toMatch(fields);
+});
+
+it("has a history of every item, which a command prints", async () => {
+  const client = clientOf(scene.home);
+  for (const kind of kinds) {
+    const [first] = (await client.call(fileProcedures(kind).list, {})).items;
+    const key = kind.key.map((field) => String(first?.item[field]));
+    const [history, undo] = (["history", "undo"] as const).map((verb) =>
+      allCommands.find(
+        ({ procedure }) => procedure === (kind.procedures[verb]?.name ?? `${kind.kind}.${verb}`),
+      ),
+    );
+    expect.soft(undo, kind.kind).toBeDefined();
+    expect
+      .soft(await pictl([...String(history?.name).split(" "), ...key]), kind.kind)
+      .toMatchObject({ code: 0 });
   }
 });
 
@@ -94,6 +132,41 @@ it("keeps the secret of an item that it changes", async () => {
   const history = await scene.send("GET", "alert-channels/phone/history");
   const [now, before] = (history as { items: { spec: object }[] }).items;
   expect(now?.spec).toEqual({ ...before?.spec, paused: false });
+});
+
+it("leaves no change in the audit log after a dry run", async () => {
+  const planned = await pictl(["apply", "-f", "-", "--dry-run"], "flags: [{ name: tried, value: 1 }]");
+  expect(planned.printed).toBe("create flag tried\n");
+  await pictl(["apply", "-f", "-"], "flags: [{ name: saved, value: 1 }]");
+  const audited = async () => (await pictl(["security", "audit", "list", "-o", "json"])).printed;
+  await expect.poll(audited).toContain("saved");
+  expect(await audited()).not.toContain("tried");
+});
+
+it("creates a channel only with its destination", async () => {
+  const create = (env?: NodeJS.ProcessEnv) =>
+    pictl(["apply", "-f", "-"], "alertChannels: [{ name: night-shift, kind: webhook, paused: true }]", env);
+  const variable = "PICTL_SECRET_ALERT_CHANNEL_NIGHT_SHIFT";
+  expect(await create()).toMatchObject({ code: 1, notes: expect.stringContaining(variable) });
+  const faulty = await create({ [variable]: `{"url": "${SECRET}` });
+  expect(faulty).toMatchObject({ code: 2, notes: expect.not.stringContaining(SECRET) });
+  expect(await create({ [variable]: `http://127.0.0.1:${scene.sinkPort}/night` })).toMatchObject({
+    code: 0,
+    printed: `create alert channel night-shift\n  destination: from ${variable}\n`,
+  });
+  expect(await scene.send("GET", "alert-channels/night-shift")).toMatchObject({ format: "json" });
+});
+
+it("erases the broker's password only if it is told to, and the plan says so", async () => {
+  const [section = ""] = /^mqtt:\n(?: .*\n)+/m.exec(exported) ?? [];
+  const as = (userName: string) => section.replace("userName: pis", `userName: ${userName}`);
+  const variable = "PICTL_SECRET_MQTT_CONNECTION";
+  expect(await apply(as("one"))).toMatchObject({ code: 2, notes: expect.stringContaining(variable) });
+  expect((await apply(as("one"), { [variable]: SECRET })).printed).toContain(
+    `brokerPassword: from ${variable}\n`,
+  );
+  expect((await apply(as("two"), { [variable]: "" })).printed).toContain("brokerPassword: removed\n");
+  expect((await apply(as("three"))).code).toBe(0);
 });
 
 it("changes roles and users only with the password", async () => {
@@ -107,12 +180,78 @@ users: [{ name: bob, roles: [admin, guests] }]`;
   expect((await apply(text)).printed).toBe("Nothing to change.\n");
 });
 
-it("apply names the command that pairs a tablet, and never prunes one", async () => {
-  expect(await apply("tablets: [{ name: porch, view: hall }]")).toEqual({
-    code: 0,
-    printed: "Nothing to change.\n",
-    notes: "A file cannot create tablet porch. Run: pictl views tablets pair\n",
+it("takes a role from its users before it prunes it", async () => {
+  const applied = await apply("roles: []\nusers: [{ name: bob, roles: [admin] }]", withPassword());
+  expect(applied.code).toBe(0);
+  const { items } = (await scene.send("GET", "audit")) as { items: { action: string; outcome: string }[] };
+  const changes = items.filter(({ action }) => /^(roles|users)\./.test(action)).slice(0, 2);
+  expect(changes).toMatchObject([
+    { action: removeRole.name, outcome: "allowed" },
+    { action: updateUser.name },
+  ]);
+  expect(items.filter(({ action, outcome }) => action === removeRole.name && outcome !== "allowed")).toEqual(
+    [],
+  );
+});
+
+it("creates a user only with a first password", async () => {
+  const text = "users: [{ name: cleo, roles: [operator], disabled: true }]";
+  expect(await apply(text, withPassword())).toMatchObject({ code: 1, printed: "" });
+  expect((await apply(text, withPassword({ PICTL_SECRET_USER_CLEO: "short" }))).code).toBe(2);
+  expect((await apply(text, withPassword({ PICTL_SECRET_USER_CLEO: "a long first password" }))).code).toBe(0);
+  expect((await apply(text)).printed).toBe("Nothing to change.\n");
+});
+
+it.each([[[]], [["--dry-run"]]])(
+  "apply %j fails for a tablet, names the command that pairs one, and prunes none",
+  async (flags) => {
+    const text = "tablets: [{ name: porch, view: hall }]";
+    expect(await pictl(["apply", "-f", "-", "--prune", ...flags], text)).toEqual({
+      code: 1,
+      printed: "",
+      notes:
+        "A file cannot create tablet porch. Run: pictl views tablets pair\nThe mesh still differs from the file.\n",
+    });
+  },
+);
+
+it("changes an app's backup settings, with the checks of their command", async () => {
+  expect((await apply("backupPolicies: [{ id: hello, keep: 5 }]")).printed).toContain("keep: 3 -> 5");
+  expect((await apply("backupPolicies: [{ id: hello, target: nas }]")).notes).toContain(
+    "must be the id of a backup target",
+  );
+  expect((await apply("backupPolicies: [{ id: nothing }]")).notes).toContain(
+    "There is no app called nothing",
+  );
+});
+
+it("takes a window's labels only if a node has them, or gets them from the file", async () => {
+  const [section = ""] = /^debianUpdateWindow:\n(?: .*\n)+/m.exec(exported) ?? [];
+  const text = `${section}  labels: room=attic\n`;
+  expect(await apply(text, withPassword())).toMatchObject({
+    code: 2,
+    notes: expect.stringContaining("none has room=attic"),
   });
+  const labelled = `${text}nodes: [{ name: pi-a, labels: { room: attic } }]`;
+  expect(await apply(labelled, withPassword())).toMatchObject({
+    code: 0,
+    printed: expect.stringContaining("update node pi-a\n"),
+  });
+  expect((await apply(labelled)).printed).toBe("Nothing to change.\n");
+});
+
+it("keeps a node's display name if the file leaves it out", async () => {
+  await apply("nodes: [{ name: pi-a, displayName: Loft, labels: {} }]");
+  await apply("nodes: [{ name: pi-a, labels: { room: Guest room } }]");
+  expect((await pictl(["export"])).printed).toContain(
+    "- name: pi-a\n    displayName: Loft\n    labels:\n      room: Guest room\n",
+  );
+});
+
+it("sets the time zone, and refuses an unknown one", async () => {
+  expect((await apply("timeZone: CET")).notes).toMatch(/line 1: .*must be an IANA time zone/);
+  expect((await apply("time-zone: asia/tokyo")).printed).toContain("-> Asia/Tokyo\n");
+  expect((await pictl(["export"])).printed).toMatch(/^timeZone: Asia\/Tokyo\n/);
 });
 
 it("sees no change in what a node would store as it is now", async () => {

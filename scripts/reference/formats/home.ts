@@ -47,12 +47,21 @@ const MEANINGS: Readonly<Record<string, string>> = {
   "Cluster network": "Its address ranges, and how pods reach each other",
   "Cluster nodes node": "The node's name",
   "Cluster nodes role": "By default, the plan chooses it",
-  "Role rules verbs": "What the rule allows, such as `get`; `*` for all verbs",
-  "Role rules resources": "What it applies to, such as `devices`; `*` for all resources",
-  "Role rules namespaces": "Only in these namespaces",
-  "Role rules names": "Only the objects with these names",
-  "Alert channel displayName": "The name that people see",
-  "Alert channel kind": "It follows from the destination, which a file cannot change",
+  verbs: "What the rule allows, such as `get`; `*` for all verbs",
+  resources: "What it applies to, such as `devices`; `*` for all resources",
+  namespaces: "Only in these namespaces",
+  names: "Only the objects with these names",
+  "Backup target node": "The node that makes the copies",
+  "Backup target place": "The folder, or the server's address",
+  "Backup target kind": "How it is reached",
+  "Backup target standbys": "The other nodes that have a server's login",
+  "Cluster template description": "What the template is for",
+  "Image architectures": "The processors that it runs on",
+  "Image exposedPorts": "The TCP ports of its `EXPOSE` instructions",
+  "K3s file sha256": "The file's hash",
+  "K3s file bytes": "The file's size",
+  "Package sha256": "The file's hash",
+  "Package bytes": "The file's size",
   "Window for Debian's updates timeZone": "The time zone of `at`",
   "Version for catching up version": "The version that nodes install by themselves",
   "MQTT connection url": "The broker's address",
@@ -126,7 +135,6 @@ export function homeFormat(): FileFormat {
     const [only, another] = own;
     return optional(key, only && !another ? either(item, only.shape) : item, `The ${noun}`);
   });
-  const timeZone = optional("timeZone", text, "Sets the mesh's time zone, such as `Europe/Berlin`");
   const location = optional(
     "location",
     text,
@@ -134,7 +142,7 @@ export function homeFormat(): FileFormat {
   );
   return {
     title: "Pi-Controller home file",
-    root: object("Fields of a home file", [timeZone, location, ...fields]),
+    root: object("Fields of a home file", [location, ...fields]),
   };
 }
 

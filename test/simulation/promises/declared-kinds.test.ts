@@ -65,8 +65,7 @@ it("demands only rights that a manifest declares", () => {
 it("lets a file save every kind that does not name the command which makes it", () => {
   const onlyListed = declared.filter(({ kind }) => fileProcedures(kind).save === undefined);
   const unexplained = onlyListed.filter(({ kind }) => kind.file?.madeBy === undefined);
-  // Their sections are written by hand.
-  expect(unexplained.map(({ kind }) => kind.kind).toSorted()).toEqual(["nodes", "time-zone"]);
+  expect(unexplained.map(({ kind }) => kind.kind)).toEqual([]);
 });
 
 it("names only commands that exist", () => {

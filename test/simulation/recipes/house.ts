@@ -99,6 +99,7 @@ export class House {
         "location.export-items",
         { items: [{ item: { location: locationText(BERLIN.location) }, revision: "1" }] },
       ],
+      ["time-zone.export-items", { items: [{ item: { timeZone: BERLIN.timeZone }, revision: "1" }] }],
       [listJobs.name, { items: [] }],
       [listTemplates.name, { items: [] }],
     ]);

@@ -52,6 +52,7 @@ export const exportCommand: CustomCommand = {
   async run(args, { terminal, withMesh }) {
     const { values } = readArguments(args, exportFlags, 0);
     const { exportHome } = await import("../home/export.ts");
-    terminal.print(await withMesh(values.context, exportHome, { keepAlive: true }));
+    const note = (text: string): void => terminal.note(text);
+    terminal.print(await withMesh(values.context, (mesh) => exportHome(mesh, note), { keepAlive: true }));
   },
 };

@@ -66,7 +66,7 @@ export async function login(
   if (state === "unclaimed" || meshName === null) {
     throw new UsageError(`${url.host} is not set up yet: open ${url.href} in a browser`);
   }
-  const request = { name: `pictl on ${hostname()}`.slice(0, 100), expiresInDays: tokenDays };
+  const request = { name: `${LOGIN_TOKEN_PREFIX}${hostname()}`.slice(0, 100), expiresInDays: tokenDays };
   const created = byBrowser
     ? await logInByBrowser(anonymous, request, pagesOf(url), terminal)
     : await logInByPassword(url, trust, { ...request, code, userName }, { env, terminal });
@@ -150,6 +150,9 @@ function pagesOf(url: URL): readonly string[] {
   const own = baseOf(url) + page;
   return isLoopbackUrl(url.href) ? [own, `https://${hostname()}.local:${url.port}${page}`] : [own];
 }
+
+/** Begins the name of the API token that a login creates. */
+export const LOGIN_TOKEN_PREFIX = "pictl on ";
 
 /** Turns a host name, address or URL into the URL of a node's API. @throws UsageError */
 export function urlOf(address: string): URL {

@@ -50,7 +50,7 @@ export interface ApplyOptions {
 /**
  * Makes the mesh match a file.
  *
- * @returns the exit code
+ * @returns the exit code, which is a failure, also in a dry run, if the file asks for a change that it cannot make
  * @throws UsageError for a faulty file, before any change; MeshError if the user lacks a right, or a node refuses a change
  */
 export async function applyHome(
@@ -71,7 +71,7 @@ export async function applyHome(
     { channelsOf: channelsInMesh(caller), lookup: mesh.names },
     problems,
   );
-  const plan = await makePlan(caller, file, { prune, meshTimeZone, problems });
+  const plan = await makePlan(caller, file, { env, prune, meshTimeZone, problems });
   const infos = await checkPlan({ meshTimeZone, env, mesh: caller, nodes, problems }, plan);
   if (rights !== undefined) await checkRights(caller, plan, { granted: rights, userName });
   throwRefusals(plan);
@@ -80,15 +80,22 @@ export async function applyHome(
 
   const environment = { env: { ...env }, terminal };
   const steps = stepsOf(plan, caller, environment);
-  terminal.print(planText(plan, nodeNames) + ofTemplates.deletionsText || "Nothing to change.\n");
+  const skipped = [...sections.flatMap((section) => plan.of(section).skipped ?? []), ...ofClusters.skipped];
+  const changes = planText(plan, nodeNames, env) + ofTemplates.deletionsText;
+  if (changes !== "" || skipped.length === 0) terminal.print(changes || "Nothing to change.\n");
+  const finish = (code: number): number => {
+    if (skipped.length === 0) return code;
+    terminal.note("The mesh still differs from the file.\n");
+    return exitCodes.failed;
+  };
   const others = [...file.sections.keys()]
     .map((section) => plan.of(section))
     .reduce((sum, each) => sum + (each.prunable ?? each.others.length), 0);
   if (others > 0)
     terminal.note(`Kept ${count(others, "item")} missing from the file; --prune deletes such items.\n`);
   const warning =
-    skippedText(plan) +
-    ofClusters +
+    skipped.map((line) => `${plainText(line)}\n`).join("") +
+    ofClusters.text +
     ofTemplates.nodesText +
     removedBlocksText(plan) +
     endedGrantsText(plan) +
@@ -103,10 +110,10 @@ export async function applyHome(
     (await suspendedJobsText(caller, plan)) +
     (await keptZonesText(caller, file, plan));
   if (warning !== "") terminal.note(warning);
-  if (steps.length === 0) return reportFaults(caller, plan, terminal);
+  if (steps.length === 0) return finish(await reportFaults(caller, plan, terminal));
   if (dryRun) {
     terminal.note("This was a dry run. Nothing was changed.\n");
-    return exitCodes.done;
+    return finish(exitCodes.done);
   }
   const deletions = sections.flatMap((section) => plan.of(section).deletions).length + ofTemplates.deletions;
   if (deletions > 0 && !yes) {
@@ -125,12 +132,7 @@ export async function applyHome(
   if (takesPassword(plan)) environment.env[PASSWORD_VARIABLE] = await askPassword(environment);
   await carryOut(steps, batchSender(caller, rights));
   terminal.note(`Made ${count(steps.length, "change")}.\n`);
-  return reportFaults(caller, plan, terminal);
-}
-
-function skippedText(plan: Plan): string {
-  const lines = sections.flatMap((section) => plan.of(section).skipped ?? []);
-  return lines.map((line) => `${plainText(line)}\n`).join("");
+  return finish(await reportFaults(caller, plan, terminal));
 }
 
 function takesPassword(plan: Plan): boolean {

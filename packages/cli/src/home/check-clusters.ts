@@ -9,20 +9,21 @@ import type { SectionPlan } from "./section-plan.ts";
 /**
  * Has the mesh plan each new cluster, and records what would stop it.
  *
- * @returns what the user must know: what those plans do to the nodes, and how existing clusters differ from the file
+ * @returns what those plans do to the nodes, and how existing clusters stay different from the file
  */
 export async function checkClusters(
   mesh: Caller,
   { saves, unchanged }: SectionPlan<HomeCluster>,
   problems: Problems,
-): Promise<string> {
+): Promise<{ readonly text: string; readonly skipped: readonly string[] }> {
   const lines: string[] = [];
+  const skipped: string[] = [];
   const stored = saves.length + unchanged.length === 0 ? [] : await clusters.load(mesh);
   for (const item of [...saves, ...unchanged]) {
     const { name, ...rest } = item.spec;
     const current = stored.find((each) => each.name === name);
     if (current !== undefined) {
-      lines.push(...differences(current, item.spec).map((text) => `Cluster ${name} keeps its ${text}.`));
+      skipped.push(...differences(current, item.spec).map((text) => `Cluster ${name} keeps its ${text}.`));
       continue;
     }
     const request = { id: name, ...rest, dryRun: true };
@@ -37,7 +38,7 @@ export async function checkClusters(
     lines.push(...(planned?.operation.remarks ?? []).map((remark) => `Cluster ${name}: ${remark}`));
   }
   problems.throwIfAny();
-  return lines.map((line) => `${plainText(line)}\n`).join("");
+  return { text: lines.map((line) => `${plainText(line)}\n`).join(""), skipped };
 }
 
 /** A setting that the file leaves to the plan may have any value. */

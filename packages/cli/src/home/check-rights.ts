@@ -38,7 +38,6 @@ export async function checkRights(mesh: Caller, plan: Plan, { granted, userName 
     const right = `${access.verb} ${access.resource}`;
     if (!rulesAllow(granted, access) && !missing.has(right)) missing.set(right, change);
   };
-  if (plan.timeZone !== undefined) demand("set the time zone", { verb: "update", resource: "mesh" });
   for (const section of sections) {
     const { deletions, saves } = plan.of(section);
     for (const spec of deletions)
@@ -137,7 +136,6 @@ function accessFor(section: Section, verb: "create" | "delete" | "update", spec:
   if (section.accessFor !== undefined) return section.accessFor(verb, spec);
   const [{ key }, { name }] = [section, spec];
   if (key === "jobs") return RUN_JOBS;
-  if (key === "nodes") return { verb: "update", resource: key };
   if (key === "templates")
     return { verb: verb === "delete" ? verb : "update", resource: "node-templates", name };
   // Changing an app is root on its node, as creating one is.

@@ -19,7 +19,6 @@ import { checkPins } from "./check-pins.ts";
 import { checkTemplates } from "./check-templates.ts";
 import { checkViews } from "./check-views.ts";
 import { locationInMesh, views } from "./declared.ts";
-import { nodes as labelledNodes } from "./nodes.ts";
 import { deletedDevices, type Plan, resultOf } from "./plan.ts";
 import {
   devicesOfRules,
@@ -56,8 +55,6 @@ export async function checkPlan(components: CheckComponents, plan: Plan): Promis
   );
   for (const section of sections)
     checkCount(components, plan.of(section), section.limit ?? Infinity, () => `${section.noun}s`);
-  for (const save of plan.of(labelledNodes).saves.filter(({ before }) => before === undefined))
-    components.problems.addField(save, { field: "name", message: "is not a node of this mesh" });
   components.problems.throwIfAny();
   const planned = await checkDevices(components, plan);
   await checkJobs(components, plan);

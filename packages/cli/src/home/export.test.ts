@@ -4,9 +4,9 @@ import { createMesh, nodes } from "./testing/test-mesh.ts";
 
 function exportWith(labels: Record<string, string>): Promise<string> {
   const { mesh } = createMesh();
-  const labelled = { items: nodes.map((node) => ({ ...node, labels })), nextCursor: null };
+  const labelled = { items: nodes.map(({ id }) => ({ item: { id, labels }, revision: "1" })) };
   const call: typeof mesh.call = async (procedure, input) =>
-    procedure.name === "nodes.list" ? (labelled as never) : mesh.call(procedure, input);
+    procedure.name === "nodes.export-items" ? (labelled as never) : mesh.call(procedure, input);
   return exportHome({ ...mesh, call });
 }
 

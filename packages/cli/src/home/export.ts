@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Mesh } from "@pi-controller/cli-kit";
+import { type Mesh, plainText } from "@pi-controller/cli-kit";
 import { parseTypedYaml, plainValue, yamlText } from "@pi-controller/runtime/yaml";
+import { MeshError } from "@pi-controller/schema";
 import yaml from "yaml";
 import type * as z from "zod";
 import { patientCaller } from "./patient-caller.ts";
@@ -13,6 +14,7 @@ const SIMPLE_TEXT = /^[\p{L}/][\p{L}\d ./_-]*$|^28-[0-9a-f]+$/u;
 const UNPRINTABLE = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 /** These come first, and the other sections after them. */
 const FIRST = [
+  "timeZone",
   "location",
   "nodes",
   "clusters",
@@ -31,20 +33,31 @@ const EXPORTED: readonly Section[] = [
 /** `--prune` deletes nothing from a section that the file leaves out. Most homes have none of the others. */
 const EXPORTED_IF_EMPTY: readonly Section[] = [devices, rules, jobs];
 
-/** Exports all that the user may see of the mesh's configuration, without secrets, as a file for which `applyHome` would change nothing. */
-export async function exportHome(mesh: Pick<Mesh, "call" | "names" | "timeZone">): Promise<string> {
+/**
+ * Exports all that the user may see of the mesh's configuration, without secrets, as a file for which `applyHome` would change nothing.
+ *
+ * @param note gets a line about each section that had to be left out
+ */
+export async function exportHome(
+  mesh: Pick<Mesh, "call" | "names">,
+  note: (text: string) => void = () => {},
+): Promise<string> {
   const nodeNames = await mesh.names.labels("node");
-  const timeZone = await mesh.timeZone();
-  const home: Record<string, unknown> = { ...(timeZone && { timeZone }) };
+  const shownName = ({ name }: Item): string => nodeNames.get(name) ?? name;
+  const home: Record<string, unknown> = {};
   const lists = new Map<string, object[]>();
   for (const section of EXPORTED) {
-    const stored = await section.load(patientCaller(mesh));
+    const stored = await section.load(patientCaller(mesh)).catch((error: unknown) => {
+      if (!(section.isInClusters && error instanceof MeshError)) throw error;
+      note(`${plainText(`Warning: the export has no ${section.key}. ${error.message}`)}\n`);
+      return [];
+    });
     const managed = stored.length === 0 ? [] : ((await section.managed?.(patientCaller(mesh))) ?? []);
     const items = stored
       .filter((item) => !managed.includes(item.name) && section.isExported?.(item) !== false)
       .map((item) => section.shortened?.(item) ?? item);
     if (items.length === 0 && !EXPORTED_IF_EMPTY.includes(section)) continue;
-    const sorted = items.toSorted((one, other) => one.name.localeCompare(other.name, "en"));
+    const sorted = items.toSorted((one, other) => shownName(one).localeCompare(shownName(other), "en"));
     const written = (item: Item) =>
       withoutDefaults(section, section.write?.(item, nodeNames) ?? withNodeNames(item, nodeNames));
     if (isSingle(section)) {

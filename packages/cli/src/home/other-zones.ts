@@ -1,5 +1,5 @@
 import { type Caller, plainText } from "@pi-controller/cli-kit";
-import { otherZonesText, setTimeZone, type ZonedItem } from "@pi-controller/nodes/contract";
+import { otherZonesText, type ZonedItem } from "@pi-controller/nodes/contract";
 import { MeshError } from "@pi-controller/schema";
 import { afterZoneChange, type Plan, resultOf } from "./plan.ts";
 import type { HomeFile } from "./read-home.ts";
@@ -21,15 +21,6 @@ export async function keptZonesText(mesh: Caller, file: HomeFile, plan: Plan): P
     });
   };
   return noteAbout([...(await itemsOf("job", jobs)), ...(await itemsOf("rule", rules))]);
-}
-
-/** Sets the mesh's time zone. @returns a note that names the schedules and rules that have stayed in its former zone, or "" */
-export async function changeZone(
-  mesh: Caller,
-  { after, before = "UTC" }: NonNullable<Plan["timeZone"]>,
-): Promise<string> {
-  const { inOtherZones } = await mesh.call(setTimeZone, { timeZone: after });
-  return noteAbout(inOtherZones.filter(({ timeZone }) => timeZone === before));
 }
 
 function noteAbout(items: readonly ZonedItem[]): string {

@@ -6,7 +6,7 @@ import { localTimeZone } from "@pi-controller/runtime";
 import type { ViewSpec } from "@pi-controller/views/contract";
 import { shownDevices } from "@pi-controller/views/items";
 import { apps } from "./apps.ts";
-import { type DeclaredItem, location, locationOf, views } from "./declared.ts";
+import { type DeclaredItem, location, locationOf, nodes, timeZone, views } from "./declared.ts";
 import { planApps } from "./plan-apps.ts";
 import { previewed } from "./preview.ts";
 import type { Place, Problems } from "./problems.ts";
@@ -30,15 +30,19 @@ export interface PlanOptions {
   readonly prune: boolean;
   readonly meshTimeZone: string | undefined;
   readonly problems: Problems;
+  /** It has the values of secrets. */
+  readonly env: NodeJS.ProcessEnv;
 }
 
 /** Compares a file with the mesh. */
 export async function makePlan(
   mesh: Caller,
-  { listsRules, sections: file, timeZone }: HomeFile,
-  { meshTimeZone, problems, prune }: PlanOptions,
+  { listsRules, sections: file }: HomeFile,
+  { env, meshTimeZone, problems, prune }: PlanOptions,
 ): Promise<Plan> {
-  const zones = { before: meshTimeZone, after: timeZone ?? meshTimeZone };
+  const ofTimeZone = await planTimeZone({ env, mesh, problems }, file.get(timeZone));
+  const newZone = ofTimeZone.saves[0]?.spec.fields["timeZone"] as string | undefined;
+  const zones = { before: meshTimeZone, after: newZone ?? meshTimeZone };
   const plans = new Map<Section, SectionPlan>();
   // Rules refer to devices, even if the file has none.
   const hasRules = (file.get(rules) ?? []).length > 0;
@@ -49,7 +53,7 @@ export async function makePlan(
     isSequence(item) ? file.has(devices) : section === rules ? listsRules : file.has(section);
   const of = <Spec extends Item>(section: Section<Spec>) =>
     (plans.get(section) ?? NOTHING) as SectionPlan<Spec>;
-  for (const section of sections.filter((each) => each !== apps && isNeeded(each))) {
+  for (const section of sections.filter((each) => each !== apps && each !== timeZone && isNeeded(each))) {
     const current = afterZoneChange(section, await section.load(mesh), zones, file.get(section));
     const wanted = withTimeZones(section, file.get(section) ?? [], { current, meshZone: zones.after });
     const unfinished = current.length === 0 ? [] : ((await section.unfinished?.(mesh)) ?? []);
@@ -62,6 +66,7 @@ export async function makePlan(
     const managed = lacksSome ? ((await section.managed?.(mesh)) ?? []) : [];
     const isPrunable = ({ name }: Item) => section.remove !== undefined && !managed.includes(name);
     const plan = compare(current, section.inOrderOfSaving?.(wanted) ?? wanted, {
+      env,
       prunes: (item) => prune && isListed(section, item) && isPrunable(item),
       section,
       unfinished: [...unfinished, ...displaced, ...reduced],
@@ -70,16 +75,36 @@ export async function makePlan(
   }
   const appItems = file.get(apps);
   if (appItems !== undefined) plans.set(apps, await planApps({ mesh, problems }, appItems, prune));
-  const saved = [...plans.values()].flatMap(({ saves }) => saves.map(({ spec }) => spec.name));
+  const names = [...plans.values()].flatMap(({ saves }) => saves.map(({ spec }) => spec.name));
+  const labels = of(nodes).saves.flatMap(({ spec }) => Object.entries(spec.fields.labels));
+  const saved = [...names, ...labels.map((label) => label.join("="))];
   for (const [section, plan] of plans)
     if (section.preview !== undefined)
-      plans.set(section, await previewed({ mesh, problems, saved }, section, plan));
-  const changesTimeZone = timeZone !== undefined && timeZone !== meshTimeZone;
+      plans.set(section, await previewed({ env, mesh, problems, saved }, section, plan));
+  plans.set(timeZone, ofTimeZone);
   return {
-    timeZone: changesTimeZone ? { before: meshTimeZone, after: timeZone } : undefined,
+    timeZone: newZone === undefined ? undefined : { before: meshTimeZone, after: newZone },
     location: locationOf(of(location).saves[0]?.spec),
     of,
   };
+}
+
+/** It is planned before the other sections, because their items depend on it. @throws UsageError for an unknown zone */
+async function planTimeZone(
+  components: Pick<PlanOptions, "env" | "problems"> & { readonly mesh: Caller },
+  wanted: readonly FileItem[] | undefined,
+): Promise<SectionPlan<DeclaredItem>> {
+  const { env, mesh, problems } = components;
+  const current = wanted === undefined ? [] : await timeZone.load(mesh);
+  const compared = compare(current, wanted ?? [], {
+    env,
+    prunes: () => false,
+    section: timeZone,
+    unfinished: [],
+  });
+  const plan = await previewed({ ...components, saved: [] }, timeZone, compared);
+  problems.throwIfAny();
+  return plan as SectionPlan<DeclaredItem>;
 }
 
 async function hasSequences(mesh: Caller): Promise<boolean> {
@@ -109,7 +134,7 @@ function viewsWith(deleted: readonly string[], current: readonly DeclaredItem<Vi
 }
 
 /**
- * The mesh's items as they will be once its time zone is set, which is a plan's first step. Only the nodes know which items
+ * The mesh's items as they will be once its time zone is set, which comes before their saves. Only the nodes know which items
  * follow, so one that the file puts into the new zone counts as staying behind, and is saved.
  */
 export function afterZoneChange(
@@ -147,10 +172,12 @@ function compare(
   current: readonly Item[],
   wanted: readonly FileItem[],
   {
+    env,
     prunes,
     section,
     unfinished,
   }: {
+    readonly env: NodeJS.ProcessEnv;
     readonly section: Section;
     readonly prunes: (item: Item) => boolean;
     readonly unfinished: readonly string[];
@@ -165,7 +192,7 @@ function compare(
     (isDeepStrictEqual(before, spec) || section.satisfies?.(before, spec) === true) &&
     !unfinished.includes(spec.name);
   const differing = items.filter((item) => !isSame(item));
-  const obstacleOf = ({ before, spec }: Save) => section.obstacle?.(spec, before);
+  const obstacleOf = ({ before, spec }: Save) => section.obstacle?.(spec, before, env);
   return {
     saves: differing.filter((save) => obstacleOf(save) === undefined),
     skipped: differing
@@ -196,7 +223,7 @@ export function actionOf(section: Section, { before, label }: Save): string {
 }
 
 /** One line for each change. @param nodeNames by id */
-export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): string {
+export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>, env: NodeJS.ProcessEnv): string {
   const withNames = (text: string): string =>
     [...nodeNames].reduce((result, [id, name]) => result.replaceAll(id, name), text);
   const show = (value: unknown): string => {
@@ -218,15 +245,12 @@ export function planText(plan: Plan, nodeNames: ReadonlyMap<string, string>): st
         const { before, details, spec } = save;
         return [
           `${actionOf(section, save)}${zoneText(spec)}`,
-          ...((details ?? section.details?.(spec, before))?.map((line) => `  ${withNames(line)}`) ??
+          ...((details ?? section.details?.(spec, before, env))?.map((line) => `  ${withNames(line)}`) ??
             (before === undefined ? [] : differences(before, spec, "", show))),
         ];
       }),
     ];
   });
-  const { timeZone } = plan;
-  if (timeZone !== undefined)
-    lines.unshift(`set the time zone: ${show(timeZone.before)} -> ${timeZone.after}`);
   return lines.map((line) => `${plainText(line)}\n`).join("");
 }
 

@@ -9,7 +9,8 @@ import type { Save, SectionPlan } from "./section-plan.ts";
 interface Components {
   readonly mesh: Caller;
   readonly problems: Problems;
-  /** The names of all items that the plan saves. */
+  readonly env: NodeJS.ProcessEnv;
+  /** The names of all items that the plan saves, and the labels that it gives to nodes. */
   readonly saved: readonly string[];
 }
 
@@ -33,9 +34,9 @@ export async function previewed(
 }
 
 /** @throws MeshError with the problems that no other part of the plan can remove */
-async function trySave({ mesh, saved }: Components, section: Section, save: Save): Promise<Save> {
+async function trySave({ env, mesh, saved }: Components, section: Section, save: Save): Promise<Save> {
   try {
-    const spec = await section.preview?.(mesh, save.spec, save.before);
+    const spec = await section.preview?.(mesh, save.spec, save.before, env);
     return spec === undefined ? save : { ...save, spec, request: save.spec };
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;

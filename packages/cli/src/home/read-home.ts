@@ -1,7 +1,6 @@
 import { didYouMean, type NameLookup, UsageError } from "@pi-controller/cli-kit";
 import { infoOf, sequencePlan } from "@pi-controller/devices/checks";
 import { type NewDevice } from "@pi-controller/devices/contract";
-import { isTimeZone } from "@pi-controller/runtime";
 import {
   isEmpty,
   matchKey,
@@ -9,7 +8,7 @@ import {
   type TypedMap,
   type TypedNode,
 } from "@pi-controller/runtime/yaml";
-import { parseInput, standardTimeZone, TIME_ZONE_FORM, wrongFileKind } from "@pi-controller/schema";
+import { parseInput, wrongFileKind } from "@pi-controller/schema";
 import { type ChannelLookup, withDeviceValues } from "../input/device-values.ts";
 import { type Field, fieldsOfObject } from "../input/fields.ts";
 import { keysOf, readEntries } from "../input/read-file-fields.ts";
@@ -33,11 +32,7 @@ export interface HomeFile {
   readonly sections: ReadonlyMap<Section, readonly FileItem[]>;
   /** Whether it has `rules:`. Sequences are among the rules in `sections`, although a file lists them under `devices:`. */
   readonly listsRules: boolean;
-  /** The mesh's time zone, if the file sets it. */
-  readonly timeZone: string | undefined;
 }
-
-const TIME_ZONE_KEY = "timeZone";
 
 interface Readers {
   readonly names: Names;
@@ -58,11 +53,7 @@ export async function readHome(
   { channelsOf, lookup }: { readonly channelsOf: ChannelLookup; readonly lookup: Pick<NameLookup, "id"> },
   problems: Problems,
 ): Promise<HomeFile> {
-  const keys = [
-    TIME_ZONE_KEY,
-    ...sectionKeys,
-    ...new Set(sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema)))),
-  ];
+  const keys = [...sectionKeys, ...new Set(sections.flatMap(({ schema }) => keysOf(fieldsOfObject(schema))))];
   const { problems: syntaxErrors, root, topKeys } = parseTypedYaml(text, keys, homeTokenLimit());
   const otherKind = wrongFileKind(topKeys, "home");
   if (otherKind !== undefined) throw new UsageError(`${problems.file} ${otherKind}`);
@@ -78,19 +69,12 @@ export async function readHome(
     reservation: () => Promise.reject(new UsageError("A home file cannot refer to reservations")),
   };
   const lists = new Map<Section, readonly TypedNode[]>();
-  let timeZone: string | undefined;
   for (const { key, line, value } of root.entries) {
-    if (matchKey(key, [TIME_ZONE_KEY])) {
-      if (timeZone !== undefined) problems.add(line, `${TIME_ZONE_KEY} appears twice`);
-      timeZone = value.kind === "scalar" ? standardTimeZone(value.text) : "";
-      if (!isTimeZone(timeZone)) problems.add(line, `${TIME_ZONE_KEY} ${TIME_ZONE_FORM}`);
-      continue;
-    }
     const section = sections.find((each) => each.key === matchKey(key, sectionKeys));
     if (section === undefined) {
       problems.add(
         line,
-        `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, [...sectionKeys, TIME_ZONE_KEY])}`,
+        `“${key}” is not one of the sections ${sectionKeys.join(", ")}.${didYouMean(key, sectionKeys)}`,
       );
     } else if (lists.has(section))
       problems.add(line, `${section.key} appears twice; merge the two${isSingle(section) ? "" : " lists"}`);
@@ -112,7 +96,7 @@ export async function readHome(
     if (nodes !== undefined) file.set(section, await readItems(section, nodes, readers, problems));
   }
   problems.throwIfAny();
-  return { sections: file, listsRules, timeZone };
+  return { sections: file, listsRules };
 }
 
 /** @returns the rest of a sentence about the section, if it has the wrong form */

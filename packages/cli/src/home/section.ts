@@ -24,6 +24,10 @@ export interface Section<Spec extends Item = Item> {
   readonly limit?: number;
   /** The changes that take the user's password. */
   readonly needsPassword?: readonly ("deletions" | "saves")[];
+  /** Set if items of later sections may need one of these, until the plan has changed them. */
+  readonly isPrunedLast?: true;
+  /** Set if only clusters have its items. An export leaves the section out while one of them does not answer. */
+  readonly isInClusters?: true;
   /** Makes an item of the file's fields, if it is not just those. */
   read?(fields: object): Spec;
   /** The reverse, with the names of nodes. @param nodeNames by id */
@@ -31,9 +35,9 @@ export interface Section<Spec extends Item = Item> {
   /** The right that a change needs. By default, its verb on the resource `key`. */
   accessFor?(verb: "create" | "delete" | "update", spec: Spec): Access;
   /** What to do instead, if a file cannot make this change. */
-  obstacle?(spec: Spec, before: Spec | undefined): string | undefined;
+  obstacle?(spec: Spec, before: Spec | undefined, env: NodeJS.ProcessEnv): string | undefined;
   /** A dry run of `save`. @returns the item as the node would store it */
-  preview?(mesh: Caller, spec: Spec, before: Spec | undefined): Promise<Spec>;
+  preview?(mesh: Caller, spec: Spec, before: Spec | undefined, env: NodeJS.ProcessEnv): Promise<Spec>;
   /** Undefined for an item that does not run at a time of day. */
   timeZoneOf?(spec: Spec): string | undefined;
   /** Replaces an item's time zone. */
@@ -45,7 +49,7 @@ export interface Section<Spec extends Item = Item> {
   /** Whether a stored item stays as it is, although the file's differs from it. */
   satisfies?(stored: Spec, wanted: Spec): boolean;
   /** Lines for the plan, in place of the fields that differ. @param before undefined for a new item */
-  details?(spec: Spec, before: Spec | undefined): string[];
+  details?(spec: Spec, before: Spec | undefined, env: NodeJS.ProcessEnv): string[];
   /** Leaves out of an export the settings that make no difference to this item. */
   shortened?(spec: Spec): Spec;
   /** By default, an export has every item. */
@@ -55,8 +59,8 @@ export interface Section<Spec extends Item = Item> {
   load(mesh: Caller): Promise<readonly Spec[]>;
   /** The names of the items that must be saved again even if they are unchanged. */
   unfinished?(mesh: Caller): Promise<readonly string[]>;
-  /** @param before undefined for a new item @param environment its variables have the values of secrets */
-  save(mesh: Caller, spec: Spec, before: Spec | undefined, environment: Environment): Promise<unknown>;
+  /** Left out if `obstacle` stops every save. @param before undefined for a new item @param environment its variables have the values of secrets */
+  save?(mesh: Caller, spec: Spec, before: Spec | undefined, environment: Environment): Promise<unknown>;
   /** The call that `save` makes, for a batch. Undefined if the item must be saved alone, in its place in the order. */
   batchable?(spec: Spec, before: Spec | undefined): Batchable | undefined;
   /** Left out if a file never deletes such items. */

@@ -47,11 +47,11 @@ import { savePending } from "@pi-controller/schema/save-pending";
 import * as z from "zod";
 import { apps } from "./apps.ts";
 import { clusters } from "./clusters.ts";
-import { declaredSections, location, views } from "./declared.ts";
-import { nodes } from "./nodes.ts";
+import { declaredSections, location, nodes, timeZone, views } from "./declared.ts";
+import { quotas } from "./quotas.ts";
 import type { Item, Section } from "./section.ts";
 import { instancesOf, templates } from "./templates.ts";
-import { roles, users } from "./users.ts";
+import { apiTokens, roles, users } from "./users.ts";
 
 export const devices: Section<NewDevice> = {
   key: "devices",
@@ -209,18 +209,17 @@ export const jobs: Section<HomeJob> = {
   remove: (mesh, { name }) => mesh.call(deleteJob, { id: name }),
 };
 
-/** Kinds whose sections are not the usual ones: a change of the time zone moves schedules and rules, and a node goes by its name. */
-const OWN_KEYS = ["timeZone", nodes.key];
-
 /**
  * In the order in which they are saved: rules refer to devices and jobs, templates to labels, and apps and clusters take longest. Users
- * come last, because the change may take away a right of the user who applies the file.
+ * come last, because the change may take away a right of the user who applies the file. The time zone comes after the settings, since
+ * it saves those again that follow it, which would outdate the revisions in the plan.
  */
 export const sections: readonly Section[] = [
   location,
   nodes,
   roles,
-  ...declaredSections.filter(({ key }) => !OWN_KEYS.includes(key)),
+  ...declaredSections,
+  timeZone,
   devices,
   jobs,
   templates,
@@ -228,5 +227,7 @@ export const sections: readonly Section[] = [
   views,
   apps,
   clusters,
+  quotas,
+  apiTokens,
   users,
 ];

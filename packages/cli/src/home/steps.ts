@@ -3,7 +3,6 @@ import type { Caller, Environment } from "@pi-controller/cli-kit";
 import { type NewDevice, sidesOf } from "@pi-controller/devices/contract";
 import { devicesOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { type BlockRole, blockedBy, blockRoleOf } from "./blocks.ts";
-import { changeZone } from "./other-zones.ts";
 import { actionOf, type Plan } from "./plan.ts";
 import type { Batchable, Item, Section } from "./section.ts";
 import { devices, rules, sections } from "./sections.ts";
@@ -17,13 +16,14 @@ export interface Step extends Partial<BlockRole> {
 
 /** Deletions come first, because they free pins. */
 export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Step[] {
-  const deletions = sections.toReversed().flatMap((section) =>
+  const deletionsOf = (section: Section): Step[] =>
     plan.of(section).deletions.map((before) => ({
       ...roleOf(plan, section, { before }),
       description: `delete ${section.noun} ${before.name}`,
       run: async () => section.remove?.(mesh, before, environment),
-    })),
-  );
+    }));
+  const first = sections.filter(({ isPrunedLast }) => !isPrunedLast).toReversed();
+  const last = sections.filter(({ isPrunedLast }) => isPrunedLast);
   const saves = sections
     .flatMap((section) => plan.of(section).saves.map((save) => ({ section, save })))
     .toSorted((one, other) => Number(one.save.needsOthers ?? false) - Number(other.save.needsOthers ?? false))
@@ -32,18 +32,11 @@ export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Ste
       return {
         ...roleOf(plan, section, { before, spec }),
         description: `${actionOf(section, save)} (line ${node.line})`,
-        run: () => section.save(mesh, request ?? spec, before, environment),
+        run: async () => section.save?.(mesh, request ?? spec, before, environment),
         batch: section.batchable?.(request ?? spec, before),
       };
     });
-  const { timeZone } = plan;
-  const settings: Step[] = [];
-  if (timeZone !== undefined)
-    settings.push({
-      description: "set the time zone",
-      run: async () => environment.terminal.note(await changeZone(mesh, timeZone)),
-    });
-  return [...settings, ...deletions, ...saves];
+  return [...first.flatMap(deletionsOf), ...saves, ...last.flatMap(deletionsOf)];
 }
 
 function roleOf(

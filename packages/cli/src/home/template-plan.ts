@@ -9,7 +9,7 @@ import {
   type TemplateNode,
   type TemplateSpec,
 } from "@pi-controller/templates/contract";
-import { nodes as labelledNodes } from "./nodes.ts";
+import { nodes as labelledNodes } from "./declared.ts";
 import { type Plan, resultOf } from "./plan.ts";
 import { requestFor, templates, templatesOf } from "./templates.ts";
 
@@ -34,7 +34,7 @@ export async function templateEffects(
   nodes: readonly NodeView[],
 ): Promise<TemplateEffects> {
   const { deletions: pruned, saves, unchanged } = plan.of(templates);
-  const relabelled = new Map(plan.of(labelledNodes).saves.map(({ spec }) => [spec.name, spec.labels]));
+  const relabelled = new Map(plan.of(labelledNodes).saves.map(({ spec }) => [spec.name, spec.fields.labels]));
   const isAffected = relabelled.size + resultOf(plan.of(templates)).length + pruned.length > 0;
   const current = isAffected ? await templatesOf(mesh) : [];
   const followersOf = (template: string) =>
@@ -84,7 +84,7 @@ export async function templateEffects(
   };
 }
 
-/** @param relabelled by a node's name, the labels that replace its present ones */
+/** @param relabelled by a node's id, the labels that replace its present ones */
 function namesWith(
   selector: Labels,
   nodes: readonly NodeView[],
@@ -92,8 +92,8 @@ function namesWith(
 ): string[] {
   const wanted = Object.entries(inLabelSyntax(selector));
   return nodes
-    .filter(({ labels, name }) => {
-      const given = inLabelSyntax(relabelled.get(name) ?? labels);
+    .filter(({ id, labels }) => {
+      const given = inLabelSyntax(relabelled.get(id) ?? labels);
       return wanted.every(([key, value]) => given[key] === value);
     })
     .map(({ name }) => name)

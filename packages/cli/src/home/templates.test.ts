@@ -38,7 +38,8 @@ function createLab(refusal?: MeshError) {
     procedure: { name: string },
     input: TemplateSpec & { dryRun?: true; prune?: boolean },
   ): Promise<unknown> {
-    if (procedure.name === "nodes.list") return { items: labelled, nextCursor: null };
+    if (procedure.name === "nodes.export-items")
+      return { items: labelled.map(({ id, labels }) => ({ item: { id, labels }, revision: "1" })) };
     if (procedure.name === "node-templates.list" && !rights.mayList)
       throw new MeshError("PERMISSION_DENIED", "You may not list node-templates");
     if (procedure.name === "node-templates.list") return { items: [...saved.values()].map(viewOf) };

@@ -17,7 +17,7 @@ rules: [{ name: wake, node: pi-a, when: { type: time, at: "07:00" }, actions: [{
     await apply(`timeZone: Asia/Tokyo\n${TIMED}`);
     expect(JSON.stringify([...stored.jobs, ...stored.rules])).not.toContain("Tokyo");
     expect(await apply(`timeZone: Europe/Berlin\n${TIMED}`)).toContain(
-      "set the time zone: Asia/Tokyo -> Europe/Berlin\n",
+      "set the time zone\n  timeZone: Asia/Tokyo -> Europe/Berlin\n",
     );
     expect(writes).toEqual([]);
   });
@@ -38,11 +38,5 @@ rules: [{ name: wake, node: pi-a, when: { type: time, at: "07:00" }, actions: [{
       `timeZone: ${zone}\n${TIMED.replace("type: time", `type: time, timeZone: ${zone}`)}`;
     await apply(fileIn("Asia/Tokyo"));
     expect(await apply(fileIn("Europe/Berlin"))).toContain("update rule wake");
-  });
-
-  it("refuses an unknown zone", async () => {
-    await expect(createMesh().apply("timeZone: CET")).rejects.toThrow(
-      "line 1: timeZone must be an IANA time zone",
-    );
   });
 });

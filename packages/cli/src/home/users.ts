@@ -1,11 +1,28 @@
-// The users and roles of a home file. They are statements of the mesh's authority, so each change takes the caller's password.
+// The users, roles and API tokens of a home file. They are statements of the mesh's authority, so each change takes the caller's password.
 import { isDeepStrictEqual } from "node:util";
-import { listRoles, listUsers, putRole, removeRole, updateUser } from "@pi-controller/access/contract";
+import {
+  createUser,
+  listApiTokens,
+  listRoles,
+  listUsers,
+  putRole,
+  removeRole,
+  updateUser,
+} from "@pi-controller/access/contract";
 import { askPassword, type Caller } from "@pi-controller/cli-kit";
-import { displayNameSchema, MeshError, roleNameSchema, userNameSchema } from "@pi-controller/schema";
+import { secretVariableOf } from "@pi-controller/procedures/resource-file";
+import {
+  displayNameSchema,
+  MeshError,
+  parseInput,
+  roleNameSchema,
+  userNameSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
+import { LOGIN_TOKEN_PREFIX } from "../connection/login.ts";
 import { ifAllowed } from "../if-answered.ts";
 import { changesBetween } from "../output/changes.ts";
+import type { DeclaredItem } from "./declared.ts";
 import type { Item, Section } from "./section.ts";
 
 const details = (item: Item, before: Item | undefined) => (before ? changesBetween(before, item) : []);
@@ -21,6 +38,7 @@ export const roles: Section<z.infer<typeof homeRoleSchema>> = {
   noun: "role",
   schema: homeRoleSchema,
   needsPassword: ["deletions", "saves"],
+  isPrunedLast: true,
   details,
   accessFor: (verb, { name }) => ({ verb: verb === "delete" ? verb : "update", resource: "roles", name }),
   async load(mesh) {
@@ -43,16 +61,27 @@ const homeUserSchema = z.strictObject({
 });
 type HomeUser = z.infer<typeof homeUserSchema>;
 
-/** A file changes users. It adds none, since each chooses a password, and it deletes none. */
+const passwordVariable = ({ name }: Item): string => secretVariableOf("user", name);
+
+/** A file sets only a user's first password, and deletes no user. */
 export const users: Section<HomeUser> = {
   key: "users",
   noun: "user",
   schema: homeUserSchema,
   needsPassword: ["saves"],
-  details,
+  details: (user, before) => (before ? details(user, before) : [`password: from ${passwordVariable(user)}`]),
   satisfies: (stored, wanted) => isDeepStrictEqual(comparable(stored), comparable(wanted)),
-  accessFor: () => ({ verb: "update", resource: "users", anyName: true }),
-  obstacle: (_user, before) => (before === undefined ? "Run: pictl users invite" : undefined),
+  accessFor: (verb) => ({ verb, resource: "users", ...(verb === "update" && { anyName: true }) }),
+  obstacle: (user, before, env) =>
+    before === undefined && !env[passwordVariable(user)]
+      ? `Put a first password in ${passwordVariable(user)}, or run: pictl users invite`
+      : undefined,
+  async preview(_mesh, user, before, env) {
+    const variable = passwordVariable(user);
+    if (before === undefined)
+      parseInput(z.object({ [variable]: createUser.input.shape.newPassword }), env, "user");
+    return user;
+  },
   load: async (mesh) =>
     (await usersOf(mesh)).map(({ disabled, displayName, name, roles }) => ({
       name,
@@ -60,17 +89,64 @@ export const users: Section<HomeUser> = {
       roles,
       disabled,
     })),
-  async save(mesh, { disabled, displayName = null, name, roles }, before, environment) {
+  async save(mesh, wanted, before, environment) {
+    const { disabled, displayName = null, name, roles } = wanted;
+    const password = await askPassword(environment);
+    if (before === undefined) {
+      const newPassword = environment.env[passwordVariable(wanted)] ?? "";
+      const { id } = await mesh.call(createUser, {
+        name,
+        ...(displayName && { displayName }),
+        roles,
+        newPassword,
+        password,
+      });
+      return disabled && mesh.call(updateUser, { id, disabled, password });
+    }
     const user = (await usersOf(mesh)).find((each) => each.name === name);
     if (user === undefined) throw new MeshError("NOT_FOUND", `There is no user named ${name}`);
     // Only what the plan has shown, so that a change made since then stays.
     return mesh.call(updateUser, {
       id: user.id,
-      ...(displayName !== (before?.displayName ?? null) && { displayName }),
-      ...(!isDeepStrictEqual(roles, before?.roles) && { roles }),
-      ...(disabled !== before?.disabled && { disabled }),
-      password: await askPassword(environment),
+      ...(displayName !== (before.displayName ?? null) && { displayName }),
+      ...(!isDeepStrictEqual(roles, before.roles) && { roles }),
+      ...(disabled !== before.disabled && { disabled }),
+      password,
     });
+  },
+};
+
+const homeTokenSchema = z.strictObject({
+  user: userNameSchema.describe("The user in whose name it acts"),
+  name: z.string().min(1).max(100).describe("What its user called it"),
+  scope: putRole.input.shape.rules.optional().describe("Its rights, if it has fewer than its user"),
+});
+type HomeToken = z.infer<typeof homeTokenSchema>;
+
+const tokenItem = (fields: HomeToken): DeclaredItem<HomeToken> => ({
+  name: `${fields.user}/${fields.name}`,
+  fields,
+});
+
+/** A token is shown only once, so a file only lists it. It has neither id nor dates, so that a token's successor still matches. */
+export const apiTokens: Section<DeclaredItem<HomeToken>> = {
+  key: "apiTokens",
+  noun: "API token",
+  schema: homeTokenSchema,
+  keyFields: ["user", "name"],
+  read: tokenItem,
+  write: ({ fields }) => fields,
+  obstacle: () => "Its user runs: pictl account api-tokens create",
+  async load(mesh) {
+    const listed =
+      (await ifAllowed(mesh.call(listApiTokens, { all: "true" }))) ??
+      (await ifAllowed(mesh.call(listApiTokens, {})));
+    const tokens = (listed?.items ?? [])
+      .filter(({ name, state }) => state === "valid" && !name.startsWith(LOGIN_TOKEN_PREFIX))
+      .toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+      .map(({ name, scope, userName }) => tokenItem({ user: userName, name, ...(scope && { scope }) }));
+    // Of several with one name, the newest counts.
+    return [...new Map(tokens.map((token) => [token.name, token])).values()];
   },
 };
 

@@ -66,14 +66,18 @@ export interface FileForm<Spec> {
    * Of the others, a file only lists the keys.
    */
   readonly isWritable?: boolean;
-  /** Fields with a default that a file leaves out, because they follow from others. */
+  /** The fields that a file lists besides the key, if it cannot save the kind. */
+  readonly lists?: readonly string[];
+  /** False if `--prune` never deletes one, although a file saves it. */
+  readonly isPruned?: false;
+  /** Optional fields that a file leaves out, because they follow from others or have a command of their own. */
   readonly omits?: readonly string[];
   /** The fields of an item, if they are not those of the spec. They must include the key. */
   readonly schema?: z.ZodObject;
   /** Makes a spec of what `schema` has parsed. */
-  toSpec?(this: void, item: never): Spec;
+  toSpec?(this: void, item: never, before: Spec | undefined): Spec;
   fromSpec?(this: void, spec: Spec): object;
-  /** The command that makes one if a file cannot, as when it needs a secret or an upload. */
+  /** The command that makes one if a file cannot, as when it needs a pairing or an upload. */
   readonly madeBy?: string;
 }
 

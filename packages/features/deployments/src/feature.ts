@@ -5,7 +5,7 @@ import { withResources } from "@pi-controller/feature/resources";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import { backupEntryPoints } from "./backup/entry-points.ts";
-import { createPolicies } from "./backup/policies.ts";
+import { createPolicies, type Policies } from "./backup/policies.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster, reportFreeStorage, reportUptime } from "./planning/node-procedures.ts";
 import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
@@ -38,7 +38,11 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
   const signed = createSignedRegistry(context);
   const signedRecords = [signed.revisions, signed.deletions];
   const packages = createPackageVersions(context, async () => (await registry.load()).packages);
-  const policies = createPolicies(context, (target) => ports.repositories.nodeOfTarget(target));
+  const policies: Policies = createPolicies(
+    context,
+    (target) => ports.repositories.nodeOfTarget(target),
+    async (policy) => (await backups.load()).api.checkPolicy(policy),
+  );
   const store = new LazyService("deployments", () => createStore(context, signed));
   const components = async (): Promise<DeploymentsComponents> => ({
     ...context,

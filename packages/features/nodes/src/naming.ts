@@ -56,6 +56,7 @@ export class NodeNames {
         if (changed.length > 0) events.emit("cluster.node.updated", { node, data, correlationId });
         await followRename?.();
       },
+      file: { names: () => nodes.all() },
       displayNameOf: (id) => nodes.nameOf(id),
       recordKind: "node-label",
       // The nodes' part also has their boards and addresses, and those that nobody has edited.

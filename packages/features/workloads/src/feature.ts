@@ -19,7 +19,9 @@ import {
   listQuotas,
   listServiceOffers,
   listWorkloads,
+  planQuota,
   readPodLog,
+  requestOf,
   setQuota,
 } from "./contract/index.ts";
 import { eventDataOf, OfferStore } from "./offers/offer-store.ts";
@@ -69,11 +71,11 @@ export function workloadsFeature(context: WorkloadsContext, port: ClustersPort):
         const quota = quotas.find(({ isManaged }) => isManaged);
         if (quota === undefined)
           throw new MeshError("NOT_FOUND", `Namespace ${input.namespace} has no quota set by Pi-Controller`);
-        return { ...quota, ...(await import("./quotas/plan-quota.ts")).requestOf(quota) };
+        return { ...quota, ...requestOf(quota) };
       }),
       withDryRun(
         implement(setQuota, async (input, context) => {
-          (await import("./quotas/plan-quota.ts")).planQuota(input);
+          planQuota(input);
           return clusters.askServer(input.cluster, (node) =>
             calls.call(setQuotaOnServer, { ...input, node }, context),
           );

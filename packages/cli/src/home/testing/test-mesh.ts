@@ -19,7 +19,9 @@ const HEADER = Array.from({ length: 28 }, (_, gpio) => ({
   reservation: gpio === 26 ? "held" : null,
 }));
 
-const EMPTY_LISTS = ["apps", "clusters", "node-templates", "roles", "users"].map((noun) => `${noun}.list`);
+const EMPTY_LISTS = ["api-tokens", "apps", "clusters", "quotas", "node-templates", "roles", "users"].map(
+  (noun) => `${noun}.list`,
+);
 
 type Stored = Record<string, unknown> & { name: string };
 
@@ -80,16 +82,18 @@ export function createMesh(rights?: readonly Rule[]) {
     return items.set(name, verb === "pause" ? { ...items.get(name), name, paused: true } : input);
   }
   /** The procedures of a declared kind. */
-  function serveItems(procedure: string, { dryRun, item, name }: Stored): unknown {
+  function serveItems(procedure: string, { item, name }: Stored): unknown {
+    if (procedure === "time-zone.export-items")
+      return { items: timeZone === undefined ? [] : [{ item: { timeZone }, revision: "1" }] };
     const [kind = "", verb] = procedure.split(".");
     const items = stored[kind as keyof typeof stored] ?? new Map<string, Stored>();
     if (verb === "export-items")
       return { items: [...items.values()].map((each) => ({ item: each, revision: "1" })) };
-    if (dryRun === true) return { item, warnings: [] };
+    if (verb === "preview-item") return { item, losesSecret: false };
     writes.push(`${procedure} ${name}`);
     if (verb === "prune-item") items.delete(name);
     else items.set(name, item as Stored);
-    return { item, warnings: [] };
+    return { warnings: [] };
   }
   async function runBatch(saves: readonly BatchedSave[]): Promise<unknown> {
     batches.push(saves.map(({ input }) => String(input["name"])));

@@ -98,6 +98,16 @@ export interface SecretOptions<Spec> {
   placeholder?(spec: Spec): unknown;
 }
 
+/** What a kind adds to its section of the home file. */
+export interface FileOptions<Spec> {
+  /** For a kind with `initial`: the names of all resources, edited or not. */
+  names?(): readonly string[];
+  /** Runs before `Behaviour.check`, with the checks that an undo or a restore must not make. @returns the spec to store */
+  check?(spec: Spec, before: Spec | undefined, call: CallContext): Spec | Promise<Spec>;
+  /** Makes the secret field of an environment variable's text. By default, the field is that text. */
+  secretOf?(text: string, spec: Spec): unknown;
+}
+
 /** How earlier releases stored a kind. It belongs in the feature's `migrations` folder. */
 export interface Formerly {
   readonly sources: readonly FormerSource[];
@@ -135,7 +145,7 @@ export interface Behaviour<Spec, Shown = Spec> {
   show?(resource: Stored<Spec>, requester: Requester): Shown | undefined | Promise<Shown | undefined>;
   /** Instead of `show`, for a kind without a key: what users read, whether or not it is set. */
   showSetting?(): Shown | Promise<Shown>;
-  /** For a kind without a key: what holds while it is not set, if backups have to save that too. */
+  /** For a kind without a key: what holds while it is not set, if backups and home files have to save that too. */
   fallback?(): Spec | undefined;
   /** A phrase for lists of conflicts, signatures and saved objects, such as "Time zone UTC". By default, the noun and name. */
   describe?(this: void, spec: Spec): string;
@@ -149,6 +159,7 @@ export interface Behaviour<Spec, Shown = Spec> {
   displayNameOf?(name: string): string;
   /** For the list of signed records: whether the feature asks `isUnderReview`, or obeys the limits of `unverified` edits. */
   readonly inReview?: "restricts" | "stops";
+  readonly file?: FileOptions<Spec>;
   readonly secret?: SecretOptions<Spec>;
   readonly parts?: Parts;
   /**

@@ -1,7 +1,7 @@
 import { PLACEHOLDER } from "@pi-controller/feature/escrow";
 import { ResourceStore, type Saved, secretDigestOf } from "@pi-controller/feature/resources";
 import { secretsFormat } from "@pi-controller/feature/secrets";
-import { fieldError, type NodeId } from "@pi-controller/schema";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { alertChannels, type ChannelSpec, type ChannelView, type Destination } from "../contract/index.ts";
 import { formerChannels } from "../migrations/old-channels.ts";
 import type { AlertsContext } from "../ports.ts";
@@ -48,6 +48,14 @@ export class ChannelStore {
       show: ({ name }) => show(name),
       describe: ({ kind, name }) => `Alert channel ${name} (${kind})`,
       secret: { context, file: context.state.open("destinations", secretsFormat), placeholder },
+      file: {
+        check(spec, before, { requester }) {
+          const refusal = before ? undefined : requester.refusal({ verb: "create", resource: "alerts" });
+          if (refusal === undefined) return spec;
+          throw new MeshError("PERMISSION_DENIED", refusal);
+        },
+        secretOf: async (text, { kind }) => (await import("./destination.ts")).readDestination(kind, text),
+      },
       backup: { name: "alerts", save: () => this.#saved() },
       formerly: formerChannels(context.documents.mesh),
     });

@@ -1,4 +1,4 @@
-import { readHostPort } from "@pi-controller/schema";
+import { parseInput, parseJson, readHostPort } from "@pi-controller/schema";
 import {
   type ChannelKind,
   DEFAULT_SMTP_PORTS,
@@ -28,6 +28,13 @@ const FIELDS_OF: Readonly<Record<ChannelKind, readonly string[]>> = {
 };
 /** ntfy's rule for topic names. */
 const TOPIC_PATH = /\/[\w-]{1,64}$/;
+
+/** @param text a URL, or the fields as a JSON object @throws MeshError INVALID_ARGUMENT naming the field */
+export function readDestination(kind: ChannelKind, text: string): Destination {
+  const given = text.trimStart().startsWith("{") ? parseJson(text) : { url: text.trim() };
+  if (given === undefined) fail("destination", "must be a URL or valid JSON");
+  return toDestination(kind, parseInput(destinationFieldsSchema, given, "alert channel"));
+}
 
 /** Checks that the fields suit the kind, and fills in defaults. @throws MeshError INVALID_ARGUMENT naming the field */
 export function toDestination(kind: ChannelKind, given: DestinationFields): Destination {

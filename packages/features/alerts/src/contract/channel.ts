@@ -167,7 +167,17 @@ export const alertChannels = defineResource({
     destination: destinationSchema.optional(),
   }),
   secret: "destination",
-  file: { isWritable: true, omits: ["to"], madeBy: "pictl alerts channels create" },
+  file: {
+    isWritable: true,
+    schema: z.strictObject({
+      name: channelNameSchema.describe("The channel's name"),
+      displayName: displayNameSchema.optional().describe("The name that people see"),
+      kind: channelKindSchema.describe("How alerts are delivered. It must suit the destination"),
+      topics: channelOptionsSchema.shape.topics.default([...TOPICS]),
+      delaySeconds: channelOptionsSchema.shape.delaySeconds.default(DEFAULT_DELAY_SECONDS),
+      paused: channelOptionsSchema.shape.paused.default(false),
+    }),
+  },
   shown: channelViewSchema,
   page: "alerts",
   rights: {

@@ -64,6 +64,8 @@ export const cli: FeatureCli = {
     "backups.download-cluster id": "cluster backup",
     "backups.keep-target id": "backup target",
     "backups.remove-target id": "backup target",
+    "backups.target-history id": "backup target",
+    "backups.undo-target id": "backup target",
   },
   commands: [
     backupList,

@@ -92,7 +92,12 @@ export const backupTargets = defineResource({
   },
   verbs: ["history", "undo"],
   names: { history: "backups.target-history", undo: "backups.undo-target" },
-  file: { madeBy: "pictl backups create-target" },
+  file: { lists: ["node", "place", "kind", "standbys"], madeBy: "pictl backups create-target" },
+  mapNodes: (target, replace) => ({
+    ...target,
+    node: replace(target.node),
+    standbys: target.standbys.map(replace),
+  }),
 });
 export type TargetSpec = z.infer<typeof backupTargets.spec>;
 

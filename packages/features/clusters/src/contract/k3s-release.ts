@@ -102,7 +102,7 @@ export const releaseFiles = defineResource({
     delete: { verb: "delete", resource: "k3s-releases", name: "version" },
   },
   verbs: ["history", "undo"],
-  file: { madeBy: "pictl updates k3s download" },
+  file: { lists: ["sha256", "bytes"], madeBy: "pictl updates k3s download" },
 });
 
 export const listReleases = procedure({

@@ -65,7 +65,8 @@ export const clusterTemplates = defineResource({
   },
   verbs: ["delete", "history", "undo"],
   details: { delete: { meanings: { FAILED_PRECONDITION: "A cluster uses it, or it is built in" } } },
-  file: { madeBy: "pictl clusters templates apply FILE" },
+  // Its contents may hold secrets, and the description is a part of them.
+  file: { lists: ["description"], madeBy: "pictl clusters templates apply FILE" },
 });
 export type TemplateSpec = z.infer<typeof clusterTemplates.spec>;
 

@@ -14,7 +14,7 @@ import {
 import type { DeploymentsComponents } from "../ports.ts";
 import { nameOf } from "../registry/names.ts";
 import type { DataSet } from "./data-sets.ts";
-import { type Policies, policyOf } from "./policies.ts";
+import { type AppPolicy, type Policies, policyOf } from "./policies.ts";
 import { planRestore } from "./restore-plan.ts";
 import { steps } from "./steps.ts";
 
@@ -107,6 +107,14 @@ export class BackupApi {
     };
     await policies.edit(name, changed, call);
     return policyOf(policies, name);
+  }
+
+  /** Makes the checks of `setPolicy` on a whole policy. */
+  checkPolicy(policy: AppPolicy): AppPolicy {
+    this.#dataSets(policy.id);
+    const name = nameOf(policy.id);
+    if (name !== policy.id) throw fieldError("Invalid request: id", "id", `must be written ${name}`);
+    return { ...policy, ...this.#placeOf(policy) };
   }
 
   async find({

@@ -13,7 +13,11 @@ async function start() {
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const policies = createPolicies(context, () => undefined);
+      const policies = createPolicies(
+        context,
+        () => undefined,
+        async (typed) => typed,
+      );
       return { deployments: withResources([policies], { policies }) };
     },
   });

@@ -1,21 +1,16 @@
 import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import type { NodeId } from "@pi-controller/schema";
-import { type DataBackupPolicy, dataBackupPolicies } from "../contract/backups.ts";
+import { type DataBackupPolicy, DEFAULT_POLICY, dataBackupPolicies } from "../contract/backups.ts";
 import { formerPolicies } from "../migrations/backup-policies.ts";
 
-export type Policies = ResourceStore<DataBackupPolicy & { id: string }>;
+export type AppPolicy = DataBackupPolicy & { id: string };
+export type Policies = ResourceStore<AppPolicy>;
 
-const DEFAULT_POLICY: DataBackupPolicy = {
-  enabled: true,
-  keeper: null,
-  target: null,
-  everyHours: 24,
-  keep: 14,
-};
-
+/** @param checkTyped checks a policy of a home file */
 export function createPolicies(
   context: ResourceContext,
   nodeOfTarget: (target: string) => NodeId | undefined,
+  checkTyped: (policy: AppPolicy) => Promise<AppPolicy>,
 ): Policies {
   return new ResourceStore(context, dataBackupPolicies, {
     isCautious: (policy) => policy?.enabled === true,
@@ -26,6 +21,7 @@ export function createPolicies(
         return { ...policy, keeper };
       return "Its node or backup target is no longer in the mesh. Choose another place for the backups";
     },
+    file: { check: checkTyped },
     describe: ({ id }) => `Backup settings of the app ${id}`,
     recordKind: "deployment-backup-policy",
     // They are saved with their apps.

@@ -23,6 +23,14 @@ const policyFields = {
 export const dataBackupPolicySchema = z.object(policyFields);
 export type DataBackupPolicy = z.infer<typeof dataBackupPolicySchema>;
 
+export const DEFAULT_POLICY: DataBackupPolicy = {
+  enabled: true,
+  keeper: null,
+  target: null,
+  everyHours: 24,
+  keep: 14,
+};
+
 const backupId = z.string().regex(/^[0-9a-f]{8,64}$/, "must be the id of a backup");
 const data = z.string().describe("What is backed up, such as `volumes of web` or `objects in home`");
 
@@ -71,7 +79,18 @@ export const dataBackupPolicies = defineResource({
   key: ["id"],
   rights: { list: mayRead, get: mayRead, save: DATA_RIGHT, delete: DATA_RIGHT },
   verbs: ["history", "undo"],
-  file: { madeBy: "pictl apps set-backups" },
+  file: {
+    isWritable: true,
+    schema: z.strictObject({
+      id,
+      enabled: policyFields.enabled.default(DEFAULT_POLICY.enabled),
+      keeper: policyFields.keeper.default(DEFAULT_POLICY.keeper),
+      target: policyFields.target.default(DEFAULT_POLICY.target),
+      everyHours: policyFields.everyHours.default(DEFAULT_POLICY.everyHours),
+      keep: policyFields.keep.default(DEFAULT_POLICY.keep),
+    }),
+  },
+  mapNodes: (policy, replace) => ({ ...policy, keeper: policy.keeper && replace(policy.keeper) }),
   details: {
     history: { http: { path: `${path}/backup-policy/history` } },
     undo: { http: { path: `${path}/backup-policy/undo` } },

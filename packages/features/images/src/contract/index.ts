@@ -75,7 +75,7 @@ export const uploads = defineResource({
   }),
   rights: { get: { verb: "list", resource: "images" }, save: { verb: "create", resource: "images" } },
   verbs: ["history", "undo"],
-  file: { madeBy: "pictl apps images upload" },
+  file: { lists: ["architectures", "exposedPorts"], madeBy: "pictl apps images upload" },
   // A name has slashes, so it cannot be in the path.
   details: {
     history: { http: { path: `${path}/history` } },

@@ -1,5 +1,11 @@
 import { defineResource } from "@pi-controller/procedures/resource";
-import { displayNameSchema, nodeIdSchema, nodeNameSchema, typedLabelsSchema } from "@pi-controller/schema";
+import {
+  displayNameSchema,
+  type Labels,
+  nodeIdSchema,
+  nodeNameSchema,
+  typedLabelsSchema,
+} from "@pi-controller/schema";
 import * as z from "zod";
 
 /** A node's name and labels. `nodes.get` and `nodes.update` read and change them. */
@@ -12,9 +18,18 @@ export const nodeNaming = defineResource({
   spec: z.strictObject({
     id: nodeIdSchema,
     name: nodeNameSchema.optional(),
-    displayName: displayNameSchema.optional(),
-    labels: typedLabelsSchema,
+    displayName: displayNameSchema
+      .optional()
+      .describe("The name that people see. If it is left out, it stays"),
+    labels: typedLabelsSchema.describe("All its labels"),
   }),
+  // A file neither adds, renames nor removes nodes.
+  file: {
+    isWritable: true,
+    isPruned: false,
+    omits: ["name"],
+    toSpec: (node: { id: string; labels: Labels }, before) => ({ ...before, ...node }),
+  },
   verbs: ["history", "undo"],
   details: {
     history: {

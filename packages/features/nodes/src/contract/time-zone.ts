@@ -17,6 +17,7 @@ export const meshTimeZone = defineResource({
   page: "mesh",
   spec: z.strictObject({ timeZone: timeZoneSchema.describe("An IANA time zone, such as Europe/Berlin") }),
   shown: z.object({ timeZone: z.string().nullable() }),
+  file: { isWritable: true },
   verbs: ["get", "history", "undo"],
   details: {
     get: { returns: "The time zone, or null if the mesh has none", right: "authenticated", effect: "read" },

@@ -99,7 +99,7 @@ export const peerPackages = defineResource({
     delete: { verb: "delete", resource: "upgrades", name: "version" },
   },
   verbs: ["history", "undo"],
-  file: { madeBy: "pictl updates offline upload" },
+  file: { lists: ["sha256", "bytes"], madeBy: "pictl updates offline upload" },
 });
 export type SignedPackage = z.infer<typeof peerPackages.spec>;
 

@@ -111,8 +111,7 @@ export class DebianUpdates implements Service {
     const { now, timeZone: meshZone, windows } = this.#components;
     const timeZone = typed === undefined ? timeZoneOrUtc(meshZone()) : standardTimeZone(typed);
     if (!isTimeZone(timeZone)) throw fieldError("Invalid window: timeZone", "timeZone", TIME_ZONE_FORM);
-    if (nodeUpdates(this.#components, { labels }).length === 0)
-      throw fieldError("Invalid window: labels", "labels", "must match at least one node");
+    this.checkLabels(labels);
     const isBatched = batchSize !== undefined && batchSize > 1;
     const settings = {
       ...withStandardMidnight(wanted),
@@ -131,6 +130,16 @@ export class DebianUpdates implements Service {
       call,
     );
     return windowView(settings, true, now());
+  }
+
+  /** @throws MeshError INVALID_ARGUMENT if a window with these labels would update no node */
+  checkLabels(labels: string | undefined): void {
+    if (nodeUpdates(this.#components, { labels }).length === 0)
+      throw fieldError(
+        "Invalid window: labels",
+        "labels",
+        `must match at least one node, but none has ${labels}`,
+      );
   }
 
   async #checkOn(node: NodeUpdatesView, call: CallContext): Promise<NodeUpdatesView> {

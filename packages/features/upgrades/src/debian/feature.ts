@@ -27,7 +27,7 @@ export function debianUpdatesFeature(
   context: FeatureContext<typeof manifest>,
   ports: DebianUpdatesPorts,
 ): Feature {
-  const windows = createWindows(context);
+  const windows = createWindows(context, async (labels): Promise<void> => (await load()).checkLabels(labels));
   const components: DebianComponents = {
     ...context,
     ...ports,

@@ -3,8 +3,8 @@ import type { KubeList, LimitRange, ResourceQuota } from "@pi-controller/kube/ob
 import { parseQuantity } from "@pi-controller/kube/quantity";
 import { MeshError } from "@pi-controller/schema";
 import type { Quota, QuotaRequest } from "../contract/index.ts";
+import { type Amounts, planQuota } from "../contract/plan-quota.ts";
 import { listPath } from "../kube-objects.ts";
-import { type Amounts, planQuota } from "./plan-quota.ts";
 
 /** The name of our ResourceQuota and LimitRange in a namespace. */
 const NAME = "pi-controller";

@@ -16,11 +16,22 @@ export interface SignedWindow extends UpdateWindow {
   readonly record: object;
 }
 
-export function createWindows(context: FeatureContext): Windows {
+/** @param checkLabels throws if no node has them */
+export function createWindows(
+  context: FeatureContext,
+  checkLabels: (labels: string | undefined) => Promise<void>,
+): Windows {
   const windows: Windows = new ResourceStore(context, debianUpdateWindow, {
     check(window) {
       if (isTimeZone(window.timeZone)) return window;
       throw fieldError("Invalid window: timeZone", "timeZone", TIME_ZONE_FORM);
+    },
+    // A restore comes before the nodes have their labels back.
+    file: {
+      async check(window) {
+        await checkLabels(window.labels);
+        return window;
+      },
     },
     // A window lets nodes install packages and restart while nobody is watching.
     isCautious: (window) => window === undefined,

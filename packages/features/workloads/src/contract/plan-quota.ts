@@ -1,11 +1,13 @@
 import { parseQuantity } from "@pi-controller/kube/quantity";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { Quota, QuotaRequest } from "../contract/index.ts";
+import type { Quota, QuotaRequest } from "./quotas.ts";
 
 /** Kubernetes quantities by resource name, such as `requests.cpu`. */
 export type Amounts = Readonly<Record<string, string>>;
 
-export interface QuotaPlan {
+type Limits = Omit<QuotaRequest, "createNamespace">;
+
+interface QuotaPlan {
   readonly hard: Amounts;
   /** The defaults for a container that specifies no amount. Without them, Kubernetes would refuse the container's pod. */
   readonly defaults: Amounts;
@@ -19,7 +21,7 @@ const CONTAINER_RESOURCES = [
 ] as const;
 
 /** Turns a request into the contents of a ResourceQuota and a LimitRange. @throws MeshError INVALID_ARGUMENT */
-export function planQuota(request: QuotaRequest): QuotaPlan {
+export function planQuota(request: Limits): QuotaPlan {
   if (request.namespace.startsWith("kube-")) {
     throw invalid(
       "namespace",
@@ -73,6 +75,25 @@ export function requestOf({ defaults, resources }: Quota): Partial<QuotaRequest>
     storage: limitOf("requests.storage"),
     pods: pods === undefined ? undefined : parseQuantity(pods),
   };
+}
+
+/** Whether saving `wanted` would leave a quota as it is. Kubernetes has its own spelling of amounts, such as 500m for 0.5. */
+export function isSameQuota(stored: Limits, wanted: Limits): boolean {
+  const inNumbers = (limits: Limits): string => {
+    const { defaults, hard } = planQuota(limits);
+    return JSON.stringify(
+      [hard, defaults].map((amounts) =>
+        Object.entries(amounts).map(([name, amount]) => [name, parseQuantity(amount)]),
+      ),
+    );
+  };
+  try {
+    return inNumbers(stored) === inNumbers(wanted);
+  } catch (error) {
+    // The check of the save reports it.
+    if (error instanceof MeshError) return false;
+    throw error;
+  }
 }
 
 function invalid(field: string, message: string): MeshError {

@@ -1,7 +1,7 @@
 import { parseQuantity } from "@pi-controller/kube/quantity";
 import { describe, expect, it } from "vitest";
-import { setQuota } from "../contract/index.ts";
 import { planQuota, requestOf } from "./plan-quota.ts";
+import { setQuota } from "./quotas.ts";
 
 const target = { cluster: "home", namespace: "shop" };
 const plan = (request: object) => planQuota(setQuota.input.parse({ ...target, ...request }));

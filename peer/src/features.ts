@@ -121,6 +121,7 @@ function portsOf(named: ReturnType<typeof createNamedFeatures>): MemberPorts {
     reservationsNamed: named.pins.reservationsNamed,
     place: placeOf(named),
     recovery: named.backups.recovery,
+    recoveryKeys: named.backups.recoveryKeys,
     reservedHostNames: named.apps.reservedHostNames,
     sealRoot: named.backups.sealRoot,
     sharedAddresses: named.address.sharedAddresses,

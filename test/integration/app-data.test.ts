@@ -16,7 +16,6 @@ import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import { stateIn } from "@pi-controller/feature/state";
-import { memoryState } from "@pi-controller/feature/testing";
 import { silentLogger, systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
@@ -109,7 +108,14 @@ async function startKeeper(folder = temporaryFolder()) {
   onTestFinished(() => transfers.stop());
   const reports = memoryCollection<RepositoryReport>();
   const keeper = new Keeper(
-    { self: KEEPER, state: memoryState(manifest), backups, transfers, reports, recordOf: () => record },
+    {
+      self: KEEPER,
+      passwords: new Map<string, string>(),
+      backups,
+      transfers,
+      reports,
+      recordOf: () => record,
+    },
     { folder },
   );
   return {

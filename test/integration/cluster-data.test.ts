@@ -7,7 +7,6 @@ import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { memoryCollection } from "@pi-controller/document/simulated";
-import { memoryState } from "@pi-controller/feature/testing";
 import { silentLogger, systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
@@ -18,7 +17,6 @@ import {
   type ClusterBackupsComponents,
 } from "../../packages/features/apps/src/cluster-data/cluster-backups.ts";
 import type { DataDestination } from "../../packages/features/apps/src/cluster-data/port.ts";
-import { manifest } from "../../packages/features/apps/src/manifest.ts";
 import type { RepositoryReport } from "../../packages/features/apps/src/records.ts";
 import { type ClusterPlaces, clusterTasks } from "../../packages/features/apps/src/root/cluster-data.ts";
 import { taskInput } from "../../packages/features/apps/src/root/inputs.ts";
@@ -95,7 +93,7 @@ async function start() {
   const keeper = new Keeper(
     {
       ...{ self: KEEPER, transfers, reports, recordOf: () => undefined },
-      state: memoryState(manifest),
+      passwords: new Map<string, string>(),
       backups: {
         ...backupStorage({} as Parameters<typeof backupStorage>[0]),
         kitRecipient: async () => kit.recipient,

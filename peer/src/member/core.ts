@@ -152,7 +152,15 @@ export function createMemberCore<Security extends CoreSecurity, Ports extends Co
     keptCopy: guard,
     time: state.time,
     meshContext: meshContextFactory(
-      { ...shared, caughtUp, isCardChanged, meshNodes, evidence, place },
+      {
+        ...shared,
+        caughtUp,
+        isCardChanged,
+        meshNodes,
+        evidence,
+        place,
+        recoveryKeys: () => ports.recoveryKeys,
+      },
       options.bootEpoch,
     ),
   });

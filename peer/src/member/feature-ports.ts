@@ -20,6 +20,7 @@ export interface CorePorts {
   /** Stops the outputs during a hardware alarm. */
   readonly hardwareAlarms: Pick<PinsFeature, "alarmsBefore" | "onHardwareEvent">;
   readonly place: Pick<MeshContext, "location" | "observePlace" | "timeZone">;
+  readonly recoveryKeys: MeshContext["recoveryKeys"];
   /** Whether nodes wait for the time after a boot. */
   readonly timePolicy: () => TimePolicy;
   /** The host names of apps, in lower case. No node is certified for them, or serves its API under them. Called for every request. */

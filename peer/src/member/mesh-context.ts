@@ -19,6 +19,8 @@ export interface MeshContextComponents
   readonly operations: Operations;
   readonly procedures: Procedures;
   readonly place: Place;
+  /** Called only after the features exist. */
+  readonly recoveryKeys: () => CorePorts["recoveryKeys"];
 }
 
 /** Creates the context of the feature that has this manifest. */
@@ -52,6 +54,11 @@ export function meshContextFactory(components: MeshContextComponents, bootEpoch:
     feeds: procedures,
     operations: components.operations,
     trust,
+    recoveryKeys: {
+      kits: () => components.recoveryKeys().kits(),
+      observe: (listener) => components.recoveryKeys().observe(listener),
+      wrap: (key, subject) => components.recoveryKeys().wrap(key, subject),
+    },
     signer,
     evidence,
   });

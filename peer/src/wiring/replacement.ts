@@ -1,8 +1,8 @@
 // The replacement of nodes. What it moves is declared by the features, as backup parts and handovers.
 import { readClaims } from "@pi-controller/access";
 import { createApiToken, revokeNode } from "@pi-controller/access/contract";
-import { escrowCollection, sealedSecretSchema } from "@pi-controller/backups/escrow-records";
 import { manifests } from "@pi-controller/catalog/manifests";
+import { sealedCopiesCollection, sealedCopySchema } from "@pi-controller/feature/secrets";
 import { type ReplacementFeature, type ReplacementPorts, replacementFeature } from "@pi-controller/nodes";
 import { REPLACE_NODES } from "@pi-controller/nodes/contract";
 import { type Implementation, implement } from "@pi-controller/procedures";
@@ -20,7 +20,7 @@ export function createReplacement(
   return replacementFeature(own, {
     features,
     auditedCalls: calls,
-    escrow: escrowOf(member),
+    sealedCopies: sealedCopiesOf(member),
     signatureList: signatureListOf(calls),
     revoke: (request, call) => calls.call(revokeNode, request, call),
     certify: (password, call) =>
@@ -34,12 +34,12 @@ export function createReplacement(
   });
 }
 
-function escrowOf({ documents, security }: Member): ReplacementPorts["escrow"] {
+function sealedCopiesOf({ documents, security }: Member): ReplacementPorts["sealedCopies"] {
   return {
-    copiesAt: (node) => documents.node(node).collection(escrowCollection).all(),
+    copiesAt: (node) => documents.node(node).collection(sealedCopiesCollection).all(),
     async open(copies, password, call) {
-      const { openWithAuthority } = await import("@pi-controller/backups/escrow-opening");
-      const valid = copies.flatMap((copy) => sealedSecretSchema.safeParse(copy).data ?? []);
+      const { openWithAuthority } = await import("@pi-controller/backups/opening-secrets");
+      const valid = copies.flatMap((copy) => sealedCopySchema.safeParse(copy).data ?? []);
       return security.withAuthority(password, call, (key) => openWithAuthority(valid, key));
     },
   };

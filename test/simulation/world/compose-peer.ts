@@ -41,9 +41,14 @@ import { BUILD_MS, type MachineGuard, type MachineParts, NAME } from "./machine-
 import { worldLogger } from "./world-logger.ts";
 
 const VERSION = "1.0.0";
-/** A simulated mesh has no time zone, location, clock policy or apps. */
+/** A simulated mesh has no time zone, location, clock policy, emergency kit or apps. */
 const DEFAULT_PORTS: Omit<CorePorts, "hardwareAlarms"> = {
   place: { timeZone: () => undefined, location: () => undefined, observePlace: () => () => {} },
+  recoveryKeys: {
+    kits: () => [],
+    observe: () => () => {},
+    wrap: async () => ({ kits: [], keyForKits: null, keyForAuthority: { encapsulated: "", sealed: "" } }),
+  },
   timePolicy: () => "auto",
   reservedHostNames: () => [],
 };

@@ -11,8 +11,8 @@ import {
   typedLabelsSchema,
 } from "@pi-controller/schema";
 import * as z from "zod";
-import type { OpenedSecret, PartSecrets } from "./escrow.ts";
 import type { NewerCopy } from "./old-card.ts";
+import type { OpenedSecret } from "./secrets/sealed-copy.ts";
 import type { SignedRecord, SignedRecordSource } from "./signatures.ts";
 
 /** Data that a feature saves in every backup of the mesh, and the two ways to restore it. */
@@ -33,7 +33,7 @@ export interface BackupPart<Saved = unknown> {
   readonly signedChangeKind?: string;
   /** Validates the data of a backup. It has to accept whatever a stored backup may hold. */
   readonly schema: z.ZodType<Saved>;
-  /** Set if the data refers to secrets, which are saved through the escrow. */
+  /** Set if the data has the digests of secrets, which `Secrets` keeps. */
   readonly secrets?: PartSecrets<Saved>;
   /** @returns JSON data that is not changed afterwards, or undefined if there is nothing to save */
   save(): Saved | undefined | Promise<Saved | undefined>;
@@ -66,6 +66,13 @@ export interface BackupPart<Saved = unknown> {
   summarize?(saved: Saved, name: string): string | undefined;
   /** Converts the newer copy that this node keeps after a start from an old card, so that `compare` can offer it. */
   fromNewerCopy?(copy: NewerCopy): Saved;
+}
+
+export interface PartSecrets<Saved> {
+  /** The digests of the secrets that restoring this data takes. */
+  neededBy(saved: Saved): readonly string[];
+  /** Names the secrets that a user has to change after a theft. By default, the part's description stands for them. */
+  namesIn?(saved: Saved): readonly string[];
 }
 
 export type ComparablePart = BackupPart & Required<Pick<BackupPart, "compare">>;

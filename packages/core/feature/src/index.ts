@@ -39,6 +39,7 @@ import type { OldCardPart } from "./old-card.ts";
 import type { ProblemSource } from "./problems.ts";
 import type { Handover } from "./recovery/handover.ts";
 import type { OwnEdits } from "./resources/own-edits.ts";
+import type { RecoveryKeys } from "./secrets/sealed-copy.ts";
 import type { SignedRecordSource, UserSignatures } from "./signatures.ts";
 import type { State, Vault } from "./state/index.ts";
 
@@ -169,6 +170,8 @@ export interface MeshContext<Declared extends Manifest = Manifest> {
 
   /** The verified members, users and roles. */
   readonly trust: Pick<Trust, "clock" | "now" | "observe" | "view">;
+  /** For `Secrets`. Call it no earlier than in a `start`. */
+  readonly recoveryKeys: RecoveryKeys;
   /** Signs as this node, and verifies the signatures of others. */
   readonly signer: SelfReportSigner;
   /** Verifies which user is behind a forwarded call or a signed intent. */

@@ -91,7 +91,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       ),
     ],
     actions: [...steps.actions, ...volumes.actions],
-    backupParts: [appsBackupPart(components, async () => (await keeper.load()).use().heldPasswords())],
+    backupParts: [appsBackupPart(components)],
     signedRecords: [
       registry.records,
       {

@@ -159,7 +159,7 @@ export const repositoryReportSchema = z.object({
   volume: volumeClaimSchema.optional(),
   /** The public key for which `password.age` is encrypted; null while the mesh has no emergency kit. */
   kitRecipient: z.string().max(128).nullable(),
-  /** Identifies the password in the mesh's escrow. Set for an app's repository in a target, which outlasts its keeper. */
+  /** Identifies the password's sealed copy. Set for an app's repository in a target, which outlasts its keeper. */
   passwordDigest: sha256Schema.optional(),
   /** Newest first. The newest of each node has `formerName` even while that node is a member; more would not fit. */
   backups: z.array(appBackupSchema.omit({ repository: true })).max(MAX_LISTED_BACKUPS),

@@ -13,6 +13,7 @@ import { type BackupsOptions, type BackupsPorts, createModules } from "./modules
 import { oldCardProcedures } from "./old-cards.ts";
 import { backupProblemSource } from "./problems/problem-source.ts";
 import { backupProcedures, rekeyingProcedures } from "./procedures.ts";
+import { recoveryKeysOf } from "./secrets/sealing.ts";
 import { targetsBackupPart } from "./targets/backup-part.ts";
 
 export interface BackupsFeature extends Feature {
@@ -22,6 +23,7 @@ export interface BackupsFeature extends Feature {
   /** The backup targets that have this folder or address. */
   readonly targetsAt: (place: string) => readonly { readonly id: string; readonly node: NodeId }[];
   readonly recovery: Pick<Recovery, "recover">;
+  readonly recoveryKeys: FeatureContext["recoveryKeys"];
   /** Seals the key of the root certificate to the kits that lack it. It logs a failure, and the next call tries again. */
   readonly sealRoot: (authority: AuthorityKey) => Promise<void>;
   /** Whether a file in the file store is a backup that has to be kept. */
@@ -67,7 +69,6 @@ export function backupsFeature(
       modules.restore,
       afterLoading(finisher.files, finisher),
       targets,
-      modules.escrow,
       { name: "backup trials", start: () => maker.start(), stop: () => maker.stop() },
       maintenance,
       clusters.service,
@@ -77,6 +78,7 @@ export function backupsFeature(
     storage: backupStorage({ ...modules, withAuthority: ports.withAuthority }),
     targetsAt: (place) => modules.targets.all().filter((target) => target.place === place),
     recovery: lazyRecovery(context, { kit: modules.kit, recoverAdmin: ports.recoverAdmin }, options),
+    recoveryKeys: recoveryKeysOf(context, modules.kit),
     async sealRoot(authority) {
       if (!modules.kit.lacksRoot()) return;
       const { resealRoot } = await import("./kit/sealed-root.ts");

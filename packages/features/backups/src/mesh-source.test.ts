@@ -14,7 +14,7 @@ it("records which objects were suspended", async () => {
   const source = new MeshSource({
     parts: () => [rules],
     signedRecords: () => [{ kind: "rule", list: async () => records }],
-    escrow: { collect: async () => [] },
+    collectSecrets: async () => [],
   } as unknown as MeshSourceComponents);
   const { suspended } = await source.collect({} as MeshContent["backups"]);
   expect(suspended).toEqual({ rules: ["by-sam"] });

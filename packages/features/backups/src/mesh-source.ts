@@ -3,7 +3,6 @@ import { type BackupPart, signedObjectsOf } from "@pi-controller/feature/backup"
 import { nextTurn } from "@pi-controller/runtime/turns";
 import { keepersOf, type Trust } from "@pi-controller/trust";
 import type { BackupSummary } from "./contract/index.ts";
-import type { Escrow } from "./escrow/escrow.ts";
 import type { About } from "./format/backup-file.ts";
 import { contentOf, type MeshContent, type SavedParts, type Suspended } from "./format/mesh-content.ts";
 
@@ -12,7 +11,7 @@ export interface MeshSourceComponents {
   readonly timeZone: () => string | undefined;
   readonly parts: () => readonly BackupPart[];
   readonly signedRecords: () => readonly SignedRecordSource[];
-  readonly escrow: Pick<Escrow, "collect">;
+  readonly collectSecrets: (saved: SavedParts) => Promise<MeshContent["secrets"]>;
   /** Adds what a half-restored mesh still waits for. */
   readonly complete?: (content: MeshContent) => MeshContent;
 }
@@ -50,8 +49,8 @@ export class MeshSource {
       const names = signed.filter(({ isInEffect }) => !isInEffect).map(({ name }) => name);
       if (names.length > 0) suspended[part.name] = names;
     }
-    const escrow = await this.#components.escrow.collect(saved);
-    const content = { ...contentOf(saved, backups), escrow, suspended, lapsed: await this.#lapsed() };
+    const secrets = await this.#components.collectSecrets(saved);
+    const content = { ...contentOf(saved, backups), secrets, suspended, lapsed: await this.#lapsed() };
     return this.#components.complete?.(content) ?? content;
   }
 

@@ -12,7 +12,6 @@ import { type ClusterBackups, createClusterBackups } from "./clusters/create-clu
 import { DeletedBackups } from "./deleted-backups.ts";
 import { Directory } from "./directory.ts";
 import { EmergencyKit } from "./emergency-kit.ts";
-import { Escrow } from "./escrow/escrow.ts";
 import type { NodeSigner } from "./format/backup-file.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
 import { isSigned } from "./kit/records.ts";
@@ -36,6 +35,7 @@ import { adoptRestoreSource } from "./restore-source.ts";
 import type { MeshRestore } from "./restoring/mesh-restore.ts";
 import { unrestoredPart, withLostNodes } from "./restoring/unrestored.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
+import { collectSecrets } from "./secrets/collecting.ts";
 import { Approvals } from "./targets/approvals.ts";
 import { openTarget } from "./targets/open-target.ts";
 import { TargetStore } from "./targets/target-store.ts";
@@ -80,7 +80,6 @@ export interface BackupModules {
   readonly finisher: RestoreFinisher;
   readonly restore: LazyService<MeshRestore>;
   readonly unrestored: BackupPart;
-  readonly escrow: Escrow;
   readonly kit: EmergencyKit;
   readonly source: MeshSource;
   readonly lostNodes: LostNodes;
@@ -100,7 +99,6 @@ export function createModules(
   const { boardOf, documents, nodes, paths } = context;
   const { signer, trust } = ports;
   const kit = new EmergencyKit({ mesh: documents.mesh, own: documents.own, trust, now: context.now });
-  const escrow = new Escrow({ ...context, ...ports, kit, trust: context.trust });
   const shared = {
     ...context,
     ...ports,
@@ -111,7 +109,7 @@ export function createModules(
     nodes: { ...nodes, memoryBytesOf: (node: NodeId) => boardOf(node)?.memoryBytes },
     source: new MeshSource({
       ...ports,
-      escrow,
+      collectSecrets: (saved) => collectSecrets({ ...context, parts: ports.parts }, saved),
       timeZone: context.timeZone,
       complete: (content) => withLostNodes(content, documents.mesh),
     }),
@@ -161,7 +159,7 @@ export function createModules(
     },
     { ...options, clusterDataPath: paths.clusterData },
   );
-  const modules = { deleted, directory, escrow, kit, maker, schedule, targets };
+  const modules = { deleted, directory, kit, maker, schedule, targets };
   const maintenance: BackupMaintenance = new BackupMaintenance({
     ...shared,
     ...modules,

@@ -16,11 +16,11 @@ import { fieldError, MeshError } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import type { PartRestore, PartRestoreResult } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
-import { openWithKit } from "./escrow/opening.ts";
 import { badBackup } from "./format/age.ts";
 import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from "./format/backup-file.ts";
 import { partsOf } from "./format/mesh-content.ts";
 import { MESH, restorationCollection } from "./records.ts";
+import { openWithKit } from "./secrets/opening.ts";
 import { readTypedKey, type TypedKeyComponents } from "./typed-key.ts";
 
 export interface RestorePartComponents extends TypedKeyComponents {

@@ -1,5 +1,5 @@
 import { defineCollection, type ReadonlyDocument } from "@pi-controller/document";
-import { sealedDataSchema } from "@pi-controller/feature/escrow";
+import { sealedDataSchema } from "@pi-controller/feature/secrets";
 import { hostFactsSchema, k3sVersionSchema } from "@pi-controller/hosts/contract";
 import { peerMethod } from "@pi-controller/mesh";
 import type { Unsubscribe } from "@pi-controller/runtime";
@@ -61,7 +61,7 @@ export const redactedTemplateMethod = peerMethod({
   maxResponseBytes: MAX_TEMPLATE_MESSAGE_BYTES,
 });
 
-/** Fetches the current revision for a backup, encrypted with an escrowed key. Null if it has no secrets. */
+/** Fetches the current revision for a backup, encrypted with a key that follows from its salt. Null if it has no secrets. */
 export const sealedTemplateMethod = peerMethod({
   name: "clusters.sealed-template",
   input: templateReferenceSchema,

@@ -2,7 +2,7 @@ import { hash, randomBytes } from "node:crypto";
 import { readdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { TestMesh } from "@pi-controller/feature/testing";
+import { openedAt, TestMesh } from "@pi-controller/feature/testing";
 import type { FileStore } from "@pi-controller/files";
 import { contentOf } from "@pi-controller/files/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
@@ -12,11 +12,11 @@ import { jobAttachments } from "./attachments.ts";
 import { secretValuesSchema } from "./contract/attachments.ts";
 import { SWEEP_INTERVAL_MS } from "./files/sweeper.ts";
 import { manifest } from "./manifest.ts";
-import { keptSecretOf } from "./migrations/shares.ts";
+import { FormerShares, keptSecretOf } from "./migrations/shares.ts";
 import type { OutputFile } from "./runner/runner.ts";
-import { savedValues } from "./secrets/escrowed.ts";
 import type { JobSecrets } from "./secrets/job-secrets.ts";
 import { type Audience, depositSecrets, type StandingSecrets } from "./secrets/messages.ts";
+import { savedValues } from "./secrets/saved-values.ts";
 
 const values = { API_KEY: "hunter2-hunter2", CERTIFICATE: "line one\nline two ü" };
 const anywhere: Audience = { kind: "lock", name: "jobs/backup" };
@@ -285,7 +285,9 @@ describe("the secrets of a schedule or service", () => {
   it("stay in backups although another job names their digest", async () => {
     const { binding, mesh } = await submitAmong(1);
     mesh.standing.unshift({ binding, audience: { kind: "lock", name: "jobs/other" } });
-    expect(await mesh.run(mesh.at(0).secrets.held())).toMatchObject([{ digest: binding.digest }]);
+    mesh.at(0).secrets.update();
+    await mesh.clock.advance(1_000);
+    expect(openedAt(mesh.node(sampleNodeId(0)))).toMatchObject([{ digest: binding.digest }]);
   });
 });
 
@@ -306,11 +308,13 @@ describe("the shares of 0.4.0", () => {
     for (const index of [0, 1, 2])
       await mesh.at(index).secrets.secrets.keep(keptSecretOf(digest, [parts.with(index, null)], terms));
     mesh.standing.push({ binding, audience: anywhere });
-    const held = await Promise.all([0, 1].map((index) => mesh.at(index).secrets.held()));
+    for (const index of [0, 1]) mesh.at(index).secrets.update();
+    await mesh.clock.advance(100);
+    const copies = [0, 1].flatMap((index) => openedAt(mesh.node(sampleNodeId(index))));
     if (!isStanding) mesh.standing.length = 0;
     for (const id of mesh.ids.slice(1)) mesh.crash(id);
     await mesh.clock.advance(120_000);
-    return { binding, held: held.flat(), mesh };
+    return { binding, copies, mesh };
   }
 
   it("become the secret once a second keeper has been upgraded", async () => {
@@ -336,13 +340,24 @@ describe("the shares of 0.4.0", () => {
     expect(await mesh.obtain(3, "backup", binding)).toEqual(values);
   });
 
+  it("come with the terms that two keepers agree on, whoever answers first", async () => {
+    const { binding, mesh } = await upgradeOne({ isStanding: false });
+    for (const index of [1, 2, 3]) await mesh.start(sampleNodeId(index));
+    const audience = { kind: "nodes", nodes: [sampleNodeId(0), sampleNodeId(3)] };
+    const terms = { audience, keepUntilMs: mesh.clock.now() + DAY_MS };
+    await mesh.at(0).secrets.secrets.keep(keptSecretOf(digest, [parts.with(0, null)], terms));
+    mesh.holders.set("jobs/backup", sampleNodeId(3));
+    const shares = new FormerShares({
+      ...mesh.peer(sampleNodeId(3)).contextOf(manifest),
+      secrets: mesh.at(3).secrets.secrets,
+      standingSecrets: async () => [],
+      mayFetch: async () => false,
+    });
+    expect(await mesh.run(shares.collect(binding))).toMatchObject({ text, note: { audience: anywhere } });
+  });
+
   it("are restored from a backup of two keepers, despite a forged part", async () => {
-    const { binding, held } = await upgradeOne({ isStanding: true });
-    const copies = held.map(({ content, piece }) => ({
-      digest,
-      piece,
-      content: Buffer.from(content).toString("base64"),
-    }));
+    const { binding, copies } = await upgradeOne({ isStanding: true });
     expect(savedValues("backup", binding, [{ digest, piece: 1, content: "AAAA" }, ...copies])).toEqual(
       values,
     );

@@ -11,11 +11,10 @@ import { JobMesh } from "./testing/job-mesh.ts";
 function partOf(mesh: JobMesh) {
   const nodes = { all: () => mesh.nodes.map(({ id }) => id), nameOf: (id: string) => mesh.node(id).name };
   const inputs = { addInput: vi.fn(), isInMesh: () => false, readInputs: async () => new Map() };
-  const attachments = { held: vi.fn(), observe: vi.fn(), load: async () => inputs };
   return jobsBackupPart(
     () => mesh.peers[0]?.features.jobs.scheduler.standingJobs() ?? [],
     nodes,
-    attachments,
+    async () => inputs,
     async () => new ZoneFollowers(mesh.peer(mesh.nodes[0]?.id ?? "").contextOf(manifest), "job"),
   );
 }

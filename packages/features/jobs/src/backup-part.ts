@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
-import type { PartSecrets } from "@pi-controller/feature/escrow";
 import type { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { demand } from "@pi-controller/procedures";
 import { sha256Schema } from "@pi-controller/schema";
@@ -21,7 +20,7 @@ const savedJobSchema = z.object({
   /** Set if its schedule follows the mesh's time zone. */
   followsZone: z.boolean().optional(),
   secretNames: z.array(z.string()),
-  /** Identifies the values in the escrow. */
+  /** Identifies the sealed copies of the values. */
   secretDigest: sha256Schema.optional(),
   /** Input files in base64, by SHA-256. A file that several jobs use is saved with the first. */
   files: z.record(z.string(), z.string()).optional(),
@@ -32,10 +31,6 @@ type SavedJob = z.infer<typeof savedJobSchema>;
 type StandingJob = Pick<JobDefinition, "secrets" | "spec" | "state">;
 
 type Inputs = Pick<SavedAttachments, "addInput" | "isInMesh" | "readInputs">;
-
-export interface AttachmentsInBackups extends Pick<PartSecrets<unknown>, "held" | "observe"> {
-  load(): Promise<Inputs>;
-}
 
 /** What a job needs besides its spec. */
 interface Supplies {
@@ -49,7 +44,7 @@ interface Supplies {
 export function jobsBackupPart(
   standingJobs: () => readonly StandingJob[],
   nodes: Pick<KnownNodes, "nameOf">,
-  attachments: AttachmentsInBackups,
+  loadInputs: () => Promise<Inputs>,
   loadZones: () => Promise<Pick<ZoneFollowers, "isInStep">>,
 ): BackupPart<SavedJob[]> {
   const all = (): SavedJob[] =>
@@ -71,8 +66,6 @@ export function jobsBackupPart(
     signedKind: "job",
     schema: z.array(savedJobSchema),
     secrets: {
-      held: () => attachments.held(),
-      observe: (listener) => attachments.observe(listener),
       neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
       namesIn: (saved) =>
         saved.flatMap(({ secretNames, spec }) =>
@@ -87,7 +80,7 @@ export function jobsBackupPart(
       const marked = saved.map((job) =>
         zones.isInStep(job.spec.name, job.spec.schedule?.timeZone) ? { ...job, followsZone: true } : job,
       );
-      return withFiles(marked, await attachments.load());
+      return withFiles(marked, await loadInputs());
     },
 
     ofNode: ({ id }) => all().filter(({ nodeNames }) => Object.hasOwn(nodeNames, id)),
@@ -102,8 +95,8 @@ export function jobsBackupPart(
     },
 
     async compare(saved, request) {
-      const { savedValues } = await import("./secrets/escrowed.ts");
-      const inputs = await attachments.load();
+      const { savedValues } = await import("./secrets/saved-values.ts");
+      const inputs = await loadInputs();
       const files = new Map(saved.flatMap((job) => Object.entries(job.files ?? {})));
       const current = new Map(standingJobs().map((job) => [job.spec.name, job]));
       return {

@@ -7,7 +7,7 @@ import { labelMatcher } from "@pi-controller/roster";
 import { backgroundService, type Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
-import { type AttachmentsInBackups, jobsBackupPart } from "./backup-part.ts";
+import { jobsBackupPart } from "./backup-part.ts";
 import { withClusterJobs } from "./cluster/index.ts";
 import { clusterTheftWatch } from "./cluster/theft-watch.ts";
 import { directoriesFeature } from "./directories/feature.ts";
@@ -163,21 +163,16 @@ function containerSweep(
 function backupPart(
   context: Pick<FeatureContext, "documents" | "files" | "logger" | "nodes" | "timeZone">,
   loader: SchedulerLoader,
-  { inputs, secrets }: JobAttachments,
+  { inputs }: JobAttachments,
 ): BackupPart {
   const { files, nodes } = context;
   const load = async () => {
     const { SavedAttachments } = await import("./saved-attachments.ts");
     return new SavedAttachments({ files, inputs });
   };
-  const attachments: AttachmentsInBackups = {
-    load,
-    held: () => secrets.held(),
-    observe: (listener) => secrets.secrets.observe(listener),
-  };
   const loadZones = async () => {
     const { ZoneFollowers } = await import("@pi-controller/feature/zone-followers");
     return new ZoneFollowers(context, "job");
   };
-  return jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], nodes, attachments, loadZones);
+  return jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], nodes, load, loadZones);
 }

@@ -5,7 +5,8 @@ import { expect, it } from "vitest";
 import * as z from "zod";
 import { secretsFormat } from "../secrets/index.ts";
 import { TestMesh } from "../testing/index.ts";
-import { applyAll, heldBy, restoreRequest, savedBy } from "../testing/recovery.ts";
+import { applyAll, restoreRequest, savedBy } from "../testing/recovery.ts";
+import { openedAt } from "../testing/test-recovery-keys.ts";
 import { ResourceStore, withResources } from "./index.ts";
 
 const logins = defineResource({
@@ -50,7 +51,7 @@ async function start() {
     keyAt: (node: string, which = name) =>
       at(node).store.secret?.reveal(at(node).store.require(which).spec).key,
     cardOf: (node: string) => JSON.stringify(at(node).store.secret?.secrets.all()).match(/hunter-\d/g),
-    compare: async (saved: unknown, secrets: Awaited<ReturnType<typeof heldBy>>) => {
+    compare: async (saved: unknown, secrets: ReturnType<typeof openedAt>) => {
       const request = restoreRequest(
         { calls: mesh.peer("a").dispatcher, context: mesh.caller() },
         {},
@@ -154,7 +155,7 @@ it("does not lend a secret to another resource whose edit names its digest", asy
 
 it("restores only the genuine copy of a secret from a backup, and only once", async () => {
   const { compare, keyAt, mesh, part, save } = await start();
-  const [saved, copies] = [await savedBy(part), await heldBy(part)];
+  const [saved, copies] = [await savedBy(part), openedAt(mesh.node("a"))];
   const forged = copies.map(({ digest }) => ({ digest, content: btoa('["","forged"]') }));
   await save("a", { key: "hunter-2" });
   await mesh.run(applyAll(await compare(saved, [...forged, ...copies])));

@@ -3,8 +3,16 @@ import type { CallContext } from "@pi-controller/procedures";
 import type { ResourceKind } from "@pi-controller/procedures/resource";
 import { fieldError, MeshError, type NodeId, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { type OpenedSecret, type PartSecrets, PLACEHOLDER } from "../escrow.ts";
-import { type Candidate, digestOfSecret, newSalt, type Placement, Secrets } from "../secrets/index.ts";
+import type { PartSecrets } from "../backup.ts";
+import {
+  type Candidate,
+  digestOfSecret,
+  newSalt,
+  type OpenedSecret,
+  PLACEHOLDER,
+  type Placement,
+  Secrets,
+} from "../secrets/index.ts";
 import type { Behaviour, ResourceContext, Saved, SecretOptions } from "./behaviour.ts";
 import { type Edit, MAIN } from "./edit.ts";
 import type { EditLog } from "./edit-log.ts";
@@ -13,7 +21,7 @@ import type { EditLog } from "./edit-log.ts";
 interface Store<Spec extends object> {
   readonly context: Pick<ResourceContext, "nodes">;
   readonly kind: ResourceKind<Spec>;
-  readonly behaviour: Pick<Behaviour<Spec>, "formerly">;
+  readonly behaviour: Pick<Behaviour<Spec>, "backup" | "formerly">;
   readonly log: EditLog;
   observe(listener: () => void): unknown;
   idOf(name: string): string | undefined;
@@ -44,12 +52,14 @@ export class SecretField<Spec extends object> {
 
   constructor(store: Store<Spec>, options: SecretOptions<Spec>) {
     const { kind, secret = "", spec } = store.kind;
+    const { backup } = store.behaviour;
     this.#store = store;
     this.#options = options;
     this.#field = secret;
     this.#schema = spec.shape[secret] as z.ZodType;
     this.secrets = new Secrets(options.context, {
       name: kind,
+      part: backup === false ? undefined : backup?.name,
       file: options.file,
       prepare: () => store.log.adopt(),
       placementOf: (secret) => this.#placementOf(secret) ?? options.placementOfOthers?.(secret),
@@ -112,7 +122,6 @@ export class SecretField<Spec extends object> {
     const { kind } = this.#store;
     const withSecrets = ({ resources }: Saved<Spec>) => resources.filter((spec) => secretDigestOf(spec));
     return {
-      ...this.secrets.forBackups,
       neededBy: (saved) => withSecrets(saved).flatMap((spec) => secretDigestOf(spec) ?? []),
       namesIn: (saved) => withSecrets(saved).map((spec) => this.#store.subjectOf(kind.nameOf(spec))),
     };

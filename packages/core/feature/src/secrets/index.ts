@@ -1,4 +1,16 @@
 export {
+  keyOfCopy,
+  type OpenedSecret,
+  openedSecretSchema,
+  PLACEHOLDER,
+  type Plaintext,
+  type RecoveryKeys,
+  type SealedCopy,
+  sealedCopiesCollection,
+  sealedCopySchema,
+} from "./sealed-copy.ts";
+export { dataKeyOf, openData, type SealedData, sealData, sealedDataSchema } from "./sealed-data.ts";
+export {
   type Candidate,
   digestOfSecret,
   type KeptSecret,
@@ -6,4 +18,4 @@ export {
   type Placement,
   secretsFormat,
 } from "./secret.ts";
-export { Secrets, type SecretsContext } from "./secrets.ts";
+export { Secrets, type SecretsContext, type SecretsFile } from "./secrets.ts";

@@ -2,8 +2,8 @@ import { mkdirSync, renameSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { defineManifest } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { TestMesh } from "../testing/index.ts";
-import { digestOfSecret, type Placement, Secrets, secretsFormat } from "./index.ts";
+import { openedAt, TestMesh } from "../testing/index.ts";
+import { digestOfSecret, type Placement, Secrets, sealedCopiesCollection, secretsFormat } from "./index.ts";
 import { receiptsCollection } from "./receipts.ts";
 
 const manifest = defineManifest({
@@ -16,6 +16,7 @@ const manifest = defineManifest({
 const text = `hunter2 ${"salt".repeat(20)}`;
 const digest = digestOfSecret(text);
 const receipts = receiptsCollection("keys");
+const OPENED = [{ digest, content: btoa(text) }];
 const HOUR_MS = 3_600_000;
 
 async function start(...names: string[]) {
@@ -156,6 +157,47 @@ it.each(["changed", "deleted"])("publishes a receipt again that a member has %s"
   expect(own.get(digest)).toEqual(receipt);
 });
 
+it("has a sealed copy of a secret for as long as a record names it", async () => {
+  const { add, at, mesh, record, wait } = await start("a", "b");
+  await add();
+  await wait();
+  expect(openedAt(mesh.node("b"))).toEqual(OPENED);
+  record.placement = undefined;
+  at("b").update();
+  await wait();
+  expect(openedAt(mesh.node("b"))).toEqual([]);
+});
+
+it("seals a secret again for a new kit, but not after a restart", async () => {
+  const { add, mesh, wait } = await start("a");
+  const copies = () => mesh.node("a").documents.own.collection(sealedCopiesCollection).all();
+  await add();
+  await wait();
+  const first = copies();
+  await mesh.restart("a");
+  await wait();
+  expect(copies()).toEqual(first);
+  mesh.peer("a").recoveryKeys.replaceKit("second kit");
+  await wait();
+  expect(copies()).toMatchObject([{ kits: ["second kit"] }]);
+});
+
+it.each(["changed", "replaced by its own", "deleted"])(
+  "seals a copy again that a member has %s",
+  async (how) => {
+    const { add, mesh, wait } = await start("a", "b");
+    await add();
+    await wait();
+    const copiesAt = (name: string) => mesh.node(name).documents.own.collection(sealedCopiesCollection);
+    const copy = copiesAt(how === "changed" ? "a" : "b").get(digest) ?? expect.unreachable();
+    const forged = how === "changed" ? { ...copy, content: "forged" } : copy;
+    await (how === "deleted" ? copiesAt("a").delete(digest) : copiesAt("a").put(digest, forged));
+    await wait();
+    expect(copiesAt("a").get(digest)).not.toEqual(forged);
+    expect(openedAt(mesh.node("a"))).toEqual(OPENED);
+  },
+);
+
 it("does not count a node as a holder while it cannot read its file", async () => {
   const { add, at, mesh, wait } = await start("a", "b");
   await add();
@@ -183,7 +225,9 @@ it("keeps a secret through a read error of its file", async () => {
   renameSync(path, `${path}.away`);
   mkdirSync(path);
   await mesh.restart("a");
-  await expect(mesh.run(at("a").forBackups.held())).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  await wait();
+  await expect(mesh.run(at("a").load())).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  expect(openedAt(mesh.node("a"))).toEqual(OPENED);
   rmdirSync(path);
   renameSync(`${path}.away`, path);
   await wait();

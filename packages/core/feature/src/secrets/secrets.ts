@@ -11,10 +11,11 @@ import {
 } from "@pi-controller/runtime";
 import { MeshError, type NodeId, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { PartSecrets } from "../escrow.ts";
 import type { MeshContext } from "../index.ts";
 import type { StateMap } from "../state/index.ts";
 import { Receipts } from "./receipts.ts";
+import type { Plaintext } from "./sealed-copy.ts";
+import { Sealer, type SealerContext } from "./sealer.ts";
 import {
   type Candidate,
   digestOfSecret,
@@ -24,21 +25,25 @@ import {
   type PlacementOf,
 } from "./secret.ts";
 
-export type SecretsContext = Pick<
-  MeshContext,
-  "caughtUp" | "clock" | "documents" | "logger" | "membership" | "network" | "nodes" | "random" | "trust"
->;
+export type SecretsContext = SealerContext &
+  Pick<MeshContext, "caughtUp" | "membership" | "network" | "trust">;
+
+export type SecretsFile = Pick<StateMap<KeptSecret>, "all" | "isUnreadable" | "load" | "onReadable" | "set">;
 
 export interface SecretsOptions {
   /** Names its requests and receipts. */
   readonly name: string;
+  /** The backup part that names its digests, if that has another name. */
+  readonly part?: string | undefined;
   /** Sealed, in `secretsFormat`. */
-  readonly file: StateMap<KeptSecret>;
+  readonly file: SecretsFile;
   readonly placementOf: PlacementOf;
   /** Brings the records behind `placementOf` up to date. It is not called on a node without secrets. */
   readonly prepare?: () => Promise<unknown>;
   /** Whether a node may `fetch` a secret, for the reason that it gives. By default, none may. */
   readonly mayFetch?: (node: NodeId, secret: KeptSecret, reason: unknown) => Promise<boolean>;
+  /** What backups get in place of a secret's text, such as a key for one that is too large. Undefined means the text. */
+  readonly sealedAs?: (secret: KeptSecret) => readonly Plaintext[] | undefined;
   /** The size of the longest request, 256 KiB by default. */
   readonly maxBytes?: number;
 }
@@ -59,13 +64,14 @@ interface Placed extends KeptSecret {
   readonly placement: Placement;
 }
 
-/** Keeps a feature's secrets on the nodes that use them or stand by, and erases them everywhere else. See the README. */
+/** Keeps a feature's secrets on the nodes that use them or stand by, and sealed for backups. It erases them everywhere else. See the README. */
 export class Secrets implements Service {
   readonly name: string;
   readonly #context: SecretsContext;
   readonly #options: SecretsOptions;
   readonly #methods: ReturnType<typeof methodsOf>;
   readonly #receipts: Receipts;
+  readonly #sealer: Sealer;
   readonly #reconciler: Reconciler;
   readonly #substitution: SingleTimer;
   readonly #changed: Emitter<void>;
@@ -84,6 +90,10 @@ export class Secrets implements Service {
     this.#options = options;
     this.#methods = methodsOf(options);
     this.#receipts = new Receipts(context, options.name);
+    this.#sealer = new Sealer(context, {
+      part: options.part ?? options.name,
+      plaintexts: () => this.#plaintexts(),
+    });
     this.#reconciler = new Reconciler(context, {
       pass: () => this.#reconcile(),
       failureMessage: `Could not place the ${this.name}`,
@@ -108,6 +118,7 @@ export class Secrets implements Service {
       trust.observe(reconcile),
       membership.observe(reconcile),
     );
+    await this.#sealer.start();
     this.#isStarted = true;
     this.update();
     void caughtUp.then(() => {
@@ -120,7 +131,7 @@ export class Secrets implements Service {
     this.#subscriptions.end();
     this.#reconciler.stop();
     this.#stopped.abort();
-    await this.#reconciler.settled();
+    await Promise.all([this.#reconciler.settled(), this.#sealer.stop()]);
     this.#substitution.cancel();
     this.#receipts.watch([], () => {});
   }
@@ -130,6 +141,7 @@ export class Secrets implements Service {
     if (!this.#isStarted) return;
     this.#changed.emit();
     this.#reconciler.trigger();
+    this.#sealer.update();
   }
 
   /** Calls back when a secret has arrived, was erased, or may belong elsewhere. */
@@ -229,15 +241,6 @@ export class Secrets implements Service {
     throw new MeshError("UNAVAILABLE", problems.toSorted().join("; ") || "no other node has a copy");
   }
 
-  /** For a backup part. It makes the emergency kit a recipient of every placed secret. */
-  readonly forBackups: Pick<PartSecrets<unknown>, "held" | "observe"> = {
-    observe: (listener) => this.observe(listener),
-    held: async () => {
-      await this.#prepare();
-      return this.#placed().map(({ digest, text }) => ({ digest, content: Buffer.from(text) }));
-    },
-  };
-
   async #receive(from: NodeId, secret: KeptSecret): Promise<boolean> {
     const digest = digestOfSecret(secret.text);
     await this.load();
@@ -334,6 +337,14 @@ export class Secrets implements Service {
       .filter((delayMs) => delayMs > 0);
     if (delays.length > 0) this.#substitution.set(Math.min(...delays));
     else this.#substitution.cancel();
+  }
+
+  async #plaintexts(): Promise<Plaintext[]> {
+    await this.#prepare();
+    return this.#placed().flatMap(
+      (secret) =>
+        this.#options.sealedAs?.(secret) ?? [{ digest: secret.digest, content: Buffer.from(secret.text) }],
+    );
   }
 
   async #prepare(): Promise<void> {

@@ -1,12 +1,13 @@
 export { ForgedEdits } from "./forged-edits.ts";
 export { MemoryEdits } from "./memory-edits.ts";
 export { MemoryDisk, memoryState } from "./memory-state.ts";
-export { applyAll, heldBy, type RequestOverrides, restoreRequest, savedBy } from "./recovery.ts";
+export { applyAll, type RequestOverrides, restoreRequest, savedBy } from "./recovery.ts";
 export { refusal } from "./refusal.ts";
 export { type StateSample, type StateSamples, secretsSample, stateSample } from "./state-samples.ts";
 export { TEST_PASSWORD } from "./test-machine.ts";
 export { type CallOptions, type NodeOptions, TestMesh, type TestMeshOptions } from "./test-mesh.ts";
 export type { TestNode } from "./test-node.ts";
 export type { PeerParts, StartOptions, TestPeer } from "./test-peer.ts";
+export { openedAt, TestRecoveryKeys } from "./test-recovery-keys.ts";
 export { testScrape } from "./test-scrape.ts";
 export { TestSignatures } from "./test-signatures.ts";

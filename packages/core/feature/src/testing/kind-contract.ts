@@ -4,9 +4,10 @@ import { describe, expect, it } from "vitest";
 import type { Feature } from "../index.ts";
 import { historyOf, undo } from "../resources/history.ts";
 import type { AnyStore } from "../resources/with-resources.ts";
-import { applyAll, heldBy, restoreRequest, savedBy } from "./recovery.ts";
+import { applyAll, restoreRequest, savedBy } from "./recovery.ts";
 import { TEST_PASSWORD } from "./test-machine.ts";
 import type { TestMesh } from "./test-mesh.ts";
+import { openedAt } from "./test-recovery-keys.ts";
 
 export { describeFormer } from "./former-contract.ts";
 
@@ -61,7 +62,7 @@ export function describeKind<Spec extends object>(
       const part = featureAt("a").backupParts?.find((each) => each.name === partName);
       await save("a", specs[0]);
       const saved = part && (await savedBy(part));
-      const secrets = part && (await heldBy(part));
+      const secrets = openedAt(storeAt("a").context);
       await save("a", undefined);
       expect(read("b")).toEqual(storeAt("b").behaviour.initial?.(name));
       const request = restoreRequest({ calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) });

@@ -1,6 +1,5 @@
 import type { CallContext, Procedures } from "@pi-controller/procedures";
 import type { BackupPart, Difference, PartRestoreRequest } from "../backup.ts";
-import type { OpenedSecret } from "../escrow.ts";
 import { TEST_PASSWORD } from "./test-machine.ts";
 
 /** `occasion: undefined` makes it the restore of a single part. */
@@ -11,15 +10,6 @@ export type RequestOverrides = {
 /** What a backup would hold of a part, after its way through JSON. */
 export async function savedBy<Saved>(part: BackupPart<Saved>): Promise<Saved> {
   return part.schema.parse(JSON.parse(JSON.stringify((await part.save()) ?? null)));
-}
-
-/** The secrets that a node puts into backups for a part, as the emergency kit opens them. */
-export async function heldBy({ secrets }: Pick<BackupPart<never>, "secrets">): Promise<OpenedSecret[]> {
-  const held = (await secrets?.held()) ?? [];
-  return held.map(({ content, ...about }) => ({
-    ...about,
-    content: Buffer.from(content).toString("base64"),
-  }));
 }
 
 /**

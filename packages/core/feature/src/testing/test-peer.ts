@@ -25,6 +25,7 @@ import { TestEventLog } from "./test-event-log.ts";
 import type { TestLiveness } from "./test-liveness.ts";
 import { machineContext } from "./test-machine.ts";
 import type { TestNode } from "./test-node.ts";
+import { TestRecoveryKeys } from "./test-recovery-keys.ts";
 import { createTestRoster } from "./test-roster.ts";
 import type { TestSignatures } from "./test-signatures.ts";
 import type { TestTrust } from "./test-trust.ts";
@@ -64,6 +65,7 @@ type CoreContext = Omit<MeshContext, "calls" | "events" | "feeds" | "operations"
 export class TestPeer<Each extends Features> {
   readonly node: TestNode;
   readonly addressBook = new AddressBook();
+  readonly recoveryKeys = new TestRecoveryKeys();
   readonly network: Network;
   readonly dispatcher: Dispatcher;
   readonly eventLog: TestEventLog;
@@ -224,6 +226,7 @@ export class TestPeer<Each extends Features> {
       },
       caughtUp: this.#caughtUp.promise,
       trust,
+      recoveryKeys: this.recoveryKeys,
       signer: simulatedSigner(node.id),
       evidence: users.evidence(() => trust.now()),
     };

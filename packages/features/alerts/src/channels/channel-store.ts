@@ -1,6 +1,5 @@
-import { PLACEHOLDER } from "@pi-controller/feature/escrow";
 import { ResourceStore, type Saved, secretDigestOf } from "@pi-controller/feature/resources";
-import { secretsFormat } from "@pi-controller/feature/secrets";
+import { PLACEHOLDER, secretsFormat } from "@pi-controller/feature/secrets";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { alertChannels, type ChannelSpec, type ChannelView, type Destination } from "../contract/index.ts";
 import { formerChannels } from "../migrations/old-channels.ts";
@@ -64,7 +63,7 @@ export class ChannelStore {
     this.resources.secret?.secrets.observe(forget);
   }
 
-  /** With the destinations that this node holds. Replacing the mesh's keys opens no escrow, and alerts must go on afterwards. */
+  /** With the destinations that this node holds. Replacing the mesh's keys opens no sealed copy, and alerts must go on afterwards. */
   #saved(): Saved<ChannelSpec> | undefined {
     const { secret } = this.resources;
     const resources = this.resources.all().map(({ spec }) => secret?.reveal(spec) ?? spec);

@@ -71,7 +71,7 @@ it("keeps a new destination against a later edit of the options on the other sid
   expect(mesh.pi("b").store.get("phone").destination).toMatchObject({ url: `${SECRET_URL}-2` });
 });
 
-it("carries a holder's channel over to a mesh with new keys, which gets no secrets from the escrow", async () => {
+it("carries a holder's channel over to a mesh with new keys, which opens no sealed copies", async () => {
   const mesh = await meshWithChannel("a");
   const [part = expect.unreachable()] = mesh.peer("a").features.alerts.backupParts ?? [];
   const saved = await savedBy(part);

@@ -72,7 +72,7 @@ it("adds security to a channel of 0.2.0 that reports nodes", async () => {
 it.each([
   { where: "the part", saved: { destination: { url: secret.destination.url } }, secrets: [] },
   {
-    where: "the escrow",
+    where: "a sealed copy",
     saved: { secretDigest },
     secrets: [{ digest: secretDigest, content: btoa(JSON.stringify(secret)) }],
   },

@@ -7,6 +7,7 @@ import { KIT_KEY, TestPorts } from "../testing/app-ports.ts";
 import { AppWorld, initializeRepository } from "../testing/app-world.ts";
 import { Keeper, type KeeperComponents } from "./keeper.ts";
 import { standbyRepositoryId } from "./methods.ts";
+import { RepositoryPasswords } from "./passwords.ts";
 
 type KnownRecord = NonNullable<ReturnType<KeeperComponents["recordOf"]>>;
 
@@ -30,10 +31,10 @@ const folder = `apps/wiki/${id}`;
 async function start() {
   const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
   await mesh.add("keeper");
-  const { documents } = mesh.peer("keeper").contextOf(manifest);
+  const context = mesh.peer("keeper").contextOf(manifest);
   const [ports, world, { signal }] = [new TestPorts(), new AppWorld(mesh.clock), new AbortController()];
   const port = ports.forNode("keeper", signal).backups;
-  const reports = documents.own.collection(repositoriesCollection);
+  const reports = context.documents.own.collection(repositoriesCollection);
   const record: KnownRecord = {
     state: "running",
     backup: policy,
@@ -52,9 +53,11 @@ async function start() {
   const disk = new MemoryDisk();
   async function keeperWith(passwords: "lost" | "passwords"): Promise<Keeper> {
     const state = memoryState(manifest, passwords === "lost" ? new MemoryDisk() : disk);
-    const created = new Keeper({ ...components, state }, { folder: "" });
-    await created.start();
-    return created;
+    // Several of them run on one node, which can serve each request only once.
+    const network = { ...context.network, handle: () => () => {} };
+    const kept = new RepositoryPasswords({ ...context, network, state });
+    await kept.start();
+    return new Keeper({ ...components, passwords: kept }, { folder: "" });
   }
   const keeper = await keeperWith("passwords");
   const { offer } = await keeper.open(own, "a");

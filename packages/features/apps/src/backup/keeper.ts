@@ -1,12 +1,9 @@
 import { hash, randomBytes } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { Collection } from "@pi-controller/document";
-import type { HeldSecret } from "@pi-controller/feature/escrow";
-import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { PeerInput, PeerOutput } from "@pi-controller/mesh";
 import { errorMessage, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, type NodeId, ulidSchema } from "@pi-controller/schema";
-import type { AppsContext } from "../context.ts";
 import { volumeClaimSchema } from "../contract/index.ts";
 import type { BackupsPort, Storage } from "../ports.ts";
 import { type AppRecord, type RepositoryReport, repositoryReportSchema } from "../records.ts";
@@ -31,8 +28,6 @@ import {
 } from "./repository-storage.ts";
 import { restProtocol } from "./rest-protocol.ts";
 
-export const passwordsFormat: StateFormat<string, StateMap<string>> = stateMap(tokenSchema);
-
 /** The repository's password, encrypted for the emergency kit. */
 const PASSWORD_FILE = "password.age";
 /** A copy of the report's list, for a mesh that has lost it. */
@@ -43,8 +38,17 @@ const MAX_REPOSITORIES = 1_000;
 /** Leaves transfers for backups, even if readers never close theirs. */
 const MAX_READERS = 8;
 
-export interface KeeperComponents extends Pick<AppsContext, "state"> {
+/** By the id of the repository. See `RepositoryPasswords`. */
+interface Passwords {
+  readonly size: number;
+  get(id: string): string | undefined;
+  set(id: string, password: string): unknown;
+  delete(id: string): unknown;
+}
+
+export interface KeeperComponents {
   readonly self: NodeId;
+  readonly passwords: Passwords;
   readonly backups: Omit<BackupsPort, "kitRecipient"> & {
     kitRecipient(): Promise<string | undefined> | string | undefined;
   };
@@ -79,8 +83,7 @@ interface Session {
 export class Keeper {
   readonly #components: KeeperComponents;
   readonly #folder: string;
-  /** By the id of the repository. */
-  readonly #passwords: StateMap<string>;
+  readonly #passwords: Passwords;
   /** By the repository's id. Those for browsing exclude no other, and are by the SHA-256 of their tokens. */
   readonly #sessions = new Map<string, Session>();
   readonly #queue = new SerialQueue();
@@ -88,12 +91,7 @@ export class Keeper {
   constructor(components: KeeperComponents, { folder }: KeeperOptions) {
     this.#components = components;
     this.#folder = folder;
-    this.#passwords = components.state.open("passwords", passwordsFormat);
-  }
-
-  start(): Promise<void> {
-    // Apps run despite a read error, which the state store reports and retries.
-    return this.#passwords.load().catch(() => {});
+    this.#passwords = components.passwords;
   }
 
   async stop(): Promise<void> {
@@ -242,15 +240,6 @@ export class Keeper {
       });
   }
 
-  /** The passwords for the mesh's escrow, with which a replacement of this node needs no emergency kit. */
-  heldPasswords(): HeldSecret[] {
-    return this.#components.reports.all().flatMap(({ id, passwordDigest: digest }) => {
-      const password = this.#passwords.get(id);
-      if (digest === undefined || password === undefined) return [];
-      return [{ digest, content: Buffer.from(JSON.stringify(password)) }];
-    });
-  }
-
   /** The app's record at the time of a repository's last backup. Whoever can write to the storage may have forged it. */
   recordIn(id: string): Promise<unknown> {
     return this.#using(this.#get(id), readRecord);
@@ -286,7 +275,7 @@ export class Keeper {
       await this.#sessions.get(id)?.transfer.close();
       await this.#using(this.#get(id), (storage) => removeAll(storage, ""));
       await this.#components.reports.delete(id);
-      await this.#passwords.update(id, () => undefined);
+      await this.#passwords.delete(id);
     });
   }
 
@@ -338,7 +327,7 @@ export class Keeper {
       throw new MeshError("PERMISSION_DENIED", `Repository ${id} belongs to another app or instance`);
     if (known.target !== target)
       throw new MeshError("ABORTED", `The backup target of app ${app} has just changed`);
-    if (stored === undefined && this.#passwords.all().length >= MAX_REPOSITORIES)
+    if (stored === undefined && this.#passwords.size >= MAX_REPOSITORIES)
       throw new MeshError("RESOURCE_EXHAUSTED", `This node already keeps ${MAX_REPOSITORIES} repositories`);
   }
 
@@ -406,7 +395,7 @@ export class Keeper {
         Buffer.from(await backups.encrypt(Buffer.from(password), recipient)),
       );
     const kitRecipient = recipient ?? report.kitRecipient;
-    const next = { ...report, kitRecipient, ...escrowFieldOf(report, password) };
+    const next = { ...report, kitRecipient, ...digestFieldOf(report, password) };
     if (!isDeepStrictEqual(reports.get(report.id), next)) await reports.put(report.id, next);
   }
 
@@ -418,8 +407,8 @@ export class Keeper {
       // The node that writes to a repository of this keeper goes on doing so.
       const known = this.#components.reports.get(place.id);
       const owned = { ...place, ...(volume && { volume }), ...(known?.writer && { writer: known.writer }) };
-      const report = { ...owned, kitRecipient: null, backups, ...escrowFieldOf(owned, password) };
-      await this.#passwords.update(place.id, () => tokenSchema.parse(password));
+      const report = { ...owned, kitRecipient: null, backups, ...digestFieldOf(owned, password) };
+      await this.#passwords.set(place.id, tokenSchema.parse(password));
       await this.#components.reports.put(place.id, report);
       return report;
     });
@@ -450,7 +439,7 @@ function withNodeNames(
   });
 }
 
-function escrowFieldOf(
+function digestFieldOf(
   { id, target, writer }: Pick<RepositoryReport, "id" | "target" | "writer">,
   password: string,
 ): Pick<RepositoryReport, "passwordDigest"> {

@@ -59,5 +59,6 @@ export function passwordDigestOf(
   { id, target }: { readonly id: string; readonly target: string },
   password: string,
 ): string {
+  // Stored reports and backups have digests of this text.
   return hash("sha256", JSON.stringify(["escrowed repository password", id, target, password]));
 }

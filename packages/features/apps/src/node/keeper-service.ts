@@ -6,6 +6,7 @@ import { MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { Keeper } from "../backup/keeper.ts";
 import { closeMethod, type Loan, openMethod } from "../backup/methods.ts";
+import { RepositoryPasswords } from "../backup/passwords.ts";
 import { policyInEffect } from "../backup/place.ts";
 import type { AppsComponents, AppsOptions } from "../components.ts";
 import type { adoptBackups } from "../node-procedures.ts";
@@ -27,20 +28,22 @@ export class KeeperService implements Service {
   readonly transfers: Transfers;
   readonly #components: AppsComponents;
   readonly #listener: TransferListener;
+  readonly #passwords: RepositoryPasswords;
   readonly #keeper: Keeper;
   #timer: Timer | undefined;
   /** Monotonic. */
   #retryKitAtMs = 0;
 
   constructor(components: AppsComponents, { runtimeDirectory, transferPort, transfers }: AppsOptions) {
-    const { documents, nodes, ports, registry, state } = components;
+    const { documents, nodes, ports, registry } = components;
     this.#components = components;
     this.#listener = new TransferListener(components, { port: transferPort, socketFolder: runtimeDirectory });
     this.transfers = transfers ?? this.#listener;
+    this.#passwords = new RepositoryPasswords(components);
     this.#keeper = new Keeper(
       {
         self: nodes.self,
-        state,
+        passwords: this.#passwords,
         backups: ports.backups,
         transfers: this.transfers,
         reports: documents.own.collection(repositoriesCollection),
@@ -58,13 +61,14 @@ export class KeeperService implements Service {
   }
 
   async start(): Promise<void> {
-    await this.#keeper.start();
+    await this.#passwords.start();
     if (this.#components.documents.own.collection(repositoriesCollection).all().length > 0) this.use();
   }
 
   async stop(): Promise<void> {
     this.#timer?.cancel();
     await this.#keeper.stop();
+    await this.#passwords.stop();
     await this.#listener.stop();
   }
 

@@ -1,5 +1,4 @@
 import type { BackupPart } from "@pi-controller/feature/backup";
-import type { HeldSecret } from "@pi-controller/feature/escrow";
 import type { NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { policyInEffect } from "../backup/place.ts";
@@ -9,12 +8,8 @@ import { type AppRecord, copyOn, repositoriesCollection } from "../records.ts";
 import type { SavedApp } from "./saved-app.ts";
 
 /** Saves which apps there are, and where their backups are. Their files and data are only in those backups. */
-export function appsBackupPart(
-  components: AppsComponents,
-  heldPasswords: () => Promise<readonly HeldSecret[]>,
-): BackupPart<SavedApp[]> {
+export function appsBackupPart(components: AppsComponents): BackupPart<SavedApp[]> {
   const { documents, nodes, registry } = components;
-  const ownRepositories = () => documents.own.collection(repositoriesCollection);
   const repositoriesOf = (name: string) =>
     nodes
       .all()
@@ -45,8 +40,6 @@ export function appsBackupPart(
     signedKind: "app",
     schema: z.array(storedAppSchema),
     secrets: {
-      held: async () => (ownRepositories().all().length === 0 ? [] : heldPasswords()),
-      observe: (listener) => ownRepositories().observe(listener),
       neededBy: (saved) =>
         saved.flatMap(({ repositories = [] }) => repositories.map(({ passwordDigest }) => passwordDigest)),
       namesIn: (saved) => saved.map(({ name }) => `those of the app ${name}`),

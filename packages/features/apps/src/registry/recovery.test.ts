@@ -1,7 +1,7 @@
 import { storedAppSchema } from "../migrations/saved-apps.ts";
 import "./recovery.ts";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testing";
+import { applyAll, openedAt, restoreRequest, savedBy } from "@pi-controller/feature/testing";
 import type { OperationView } from "@pi-controller/operations";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -19,7 +19,7 @@ async function compare(mesh: AppMesh, at: string, saved: unknown, request: Parti
     .differences;
 }
 
-const passwordsAt = (mesh: AppMesh, at: string) => partAt(mesh, at).secrets.held();
+const passwordsAt = (mesh: AppMesh, at: string) => openedAt(mesh.node(at));
 
 async function carryOut(mesh: AppMesh, differences: readonly Difference[]): Promise<void> {
   const [started] = await mesh.run(applyAll(differences));
@@ -74,8 +74,8 @@ describe("a restore of the mesh", () => {
     await mesh.clock.advance(6_000);
     mesh.ports.targets.set("nas", idOf("other"));
     await carryOut(mesh, await compare(mesh, "new", saved, { kitKey: KIT_KEY }));
-    expect(await passwordsAt(mesh, "new")).toHaveLength(1);
-    expect(await passwordsAt(mesh, "other")).toEqual([]);
+    expect(passwordsAt(mesh, "new")).toHaveLength(1);
+    expect(passwordsAt(mesh, "other")).toEqual([]);
   });
 
   describe("whose app had its backups on the card of c", () => {
@@ -178,9 +178,7 @@ describe("the replacement of a node", () => {
     const old = { id: idOf("a"), name: "a" };
     const earlier = await partAt(mesh, "b").ofNode(old);
     const needed = partAt(mesh, "b").secrets.neededBy(earlier);
-    const secrets = (await partAt(mesh, "a").secrets.held())
-      .filter(({ digest }) => needed.includes(digest))
-      .map(({ content, digest }) => ({ digest, content: Buffer.from(content).toString("base64") }));
+    const secrets = passwordsAt(mesh, "a").filter(({ digest }) => needed.includes(digest));
     await mesh.remove("a");
     mesh.ports.targets.set("nas", idOf("b"));
     const saved = await partAt(mesh, "b").ofNode(old, earlier);
@@ -197,15 +195,12 @@ describe("the replacement of a node", () => {
     await mesh.up({ files: wikiFiles(), node: idOf("a"), backup: { target: "nas" } });
     await mesh.backUp();
     const saved = await partAt(mesh, "b").ofNode({ id: idOf("a"), name: "a" });
-    const secrets = (await partAt(mesh, "a").secrets.held()).map(({ content, digest }) => ({
-      digest,
-      content: Buffer.from(content).toString("base64"),
-    }));
+    const secrets = passwordsAt(mesh, "a");
     await mesh.remove("a");
     mesh.ports.targets.set("nas", idOf("c"));
     await carryOut(mesh, await compare(mesh, "b", saved, { occasion: "replacement", secrets }));
-    expect(await passwordsAt(mesh, "b")).toHaveLength(1);
-    expect(await passwordsAt(mesh, "c")).toEqual([]);
+    expect(passwordsAt(mesh, "b")).toHaveLength(1);
+    expect(passwordsAt(mesh, "c")).toEqual([]);
   });
 
   it("sends a saved password to no other target than that of its repository", async () => {
@@ -214,10 +209,7 @@ describe("the replacement of a node", () => {
     await mesh.up({ files: wikiFiles(), node: idOf("a"), backup: { target: "nas" } });
     await mesh.backUp();
     const genuine = await partAt(mesh, "b").ofNode({ id: idOf("a"), name: "a" });
-    const secrets = (await partAt(mesh, "a").secrets.held()).map(({ content, digest }) => ({
-      digest,
-      content: Buffer.from(content).toString("base64"),
-    }));
+    const secrets = passwordsAt(mesh, "a");
     await mesh.remove("a");
     mesh.ports.targets.set("other", idOf("b"));
     const forged: typeof genuine = JSON.parse(JSON.stringify(genuine).replaceAll('"nas"', '"other"'));

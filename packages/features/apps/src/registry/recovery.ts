@@ -1,12 +1,11 @@
 // Brings apps back from their own backups, when a mesh is restored or a node is replaced.
 
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { findSecret } from "@pi-controller/feature/escrow";
 import { errorCode } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import * as z from "zod";
+import type * as z from "zod";
 import { backupsIn, type ListedBackup, repositoriesOf } from "../backup/listed-backups.ts";
-import { passwordDigestOf } from "../backup/methods.ts";
+import { passwordAmong } from "../backup/passwords.ts";
 import { policyInEffect } from "../backup/place.ts";
 import type { AppsComponents } from "../components.ts";
 import { restoreApp } from "../contract/index.ts";
@@ -166,16 +165,15 @@ function planForReplacedNode(
   };
 }
 
-/** The saved repositories that no member keeps any more, and whose passwords the escrow has. */
+/** The saved repositories that no member keeps any more, and whose passwords are among the opened secrets. */
 function orphanedRepositories(
   { name, repositories = [] }: SavedApp,
   listed: readonly RepositoryReport[],
-  { secrets }: PartRestoreRequest,
+  { secrets = [] }: PartRestoreRequest,
 ): Orphan[] {
   return repositories.flatMap(({ id, passwordDigest, target }) => {
-    const digestOf = (candidate: string) => passwordDigestOf({ id, target }, candidate);
-    const password = findSecret(secrets, passwordDigest, { schema: z.string(), digestOf });
-    if (typeof password !== "string" || listed.some((each) => each.id === id)) return [];
+    const password = passwordAmong(secrets, { id, passwordDigest, target });
+    if (password === undefined || listed.some((each) => each.id === id)) return [];
     return [{ name, target, repository: id, password }];
   });
 }

@@ -1,7 +1,7 @@
 import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { repositoriesFormat } from "../backup/app-backups.ts";
-import { passwordsFormat } from "../backup/keeper.ts";
+import { passwordsFormat } from "../backup/passwords.ts";
 import { invitationsFormat } from "../catch-up/invitations.ts";
 import type { manifest } from "../manifest.ts";
 import { copiesFormat } from "../node/local-apps.ts";

@@ -28,7 +28,7 @@ beforeAll(async () => {
     reservations: [],
     clusters: [],
     parts: {},
-    escrow: [],
+    secrets: [],
     suspended: {},
     lapsed: [],
     backups: {

@@ -18,7 +18,7 @@ const layout = {
   ...settings,
   ...sameName,
   backups,
-  escrow: [],
+  secrets: [],
   suspended: {},
   lapsed: [],
 };

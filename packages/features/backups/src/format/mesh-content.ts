@@ -1,8 +1,8 @@
 import { isRegisteredMachine, savedNodeSchema } from "@pi-controller/feature/backup";
+import { sealedCopySchema } from "@pi-controller/feature/secrets";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { backupScheduleSchema, kitViewSchema } from "../contract/backup.ts";
-import { sealedSecretSchema } from "../escrow/records.ts";
 import { withoutRetiredParts } from "../migrations/retired-parts.ts";
 
 /** The fields by which a lost node's reservations are listed. The pins feature defines and validates the others. */
@@ -32,7 +32,7 @@ export const meshContentSchema = z.object({
   clusters: z.array(z.record(z.string(), z.unknown())),
   parts: savedPartsSchema,
   /** The secrets that the parts refer to. */
-  escrow: z.array(sealedSecretSchema),
+  secrets: z.array(sealedCopySchema),
   suspended: suspendedSchema,
   /** The descriptions of the records that stayed in effect although their signatures had lapsed. */
   lapsed: z.array(z.string()),
@@ -45,7 +45,7 @@ export const meshContentSchema = z.object({
     isKitConfirmed: z.boolean().exactOptional(),
     /** The key of the root certificate, as an age file for these kits. */
     root: z.object({ recipients: z.array(z.string()), sealedKey: z.string() }).optional(),
-    /** The public key of the trial restore, which opens the backup but not `escrow`. */
+    /** The public key of the trial restore, which opens the backup but not `secrets`. */
     trialRecipient: z.string().exactOptional(),
     /**
      * Only in the first backup after new keys, whose parts are those of the mesh that was stolen from: the objects that the admin
@@ -62,7 +62,7 @@ export function contentOf(saved: SavedParts, backups: MeshContent["backups"]): M
   const { quotas = [], policy = {} } = savedPartsSchema.parse(settings ?? {});
   const content = { statements: users, quotas, policy, nodes, reservations, clusters, parts, backups };
   // Not parsed: one invalid record must not prevent a backup. The trial restore finds and reports it.
-  return { ...content, escrow: [], suspended: {}, lapsed: [] } as MeshContent;
+  return { ...content, secrets: [], suspended: {}, lapsed: [] } as MeshContent;
 }
 
 export function partsOf(content: MeshContent): SavedParts {

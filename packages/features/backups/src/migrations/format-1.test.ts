@@ -39,7 +39,7 @@ async function opened(content: object) {
 
 it("gives a backup of e8588053 the fields that it lacks", async () => {
   const { content } = await opened(firstLayout);
-  expect(content).toEqual({ ...firstLayout, parts: {}, escrow: [], suspended: {}, lapsed: [] });
+  expect(content).toEqual({ ...firstLayout, parts: {}, secrets: [], suspended: {}, lapsed: [] });
 });
 
 it("names what 0.3.0 never saved, and the machines that lack their addresses", async () => {
@@ -54,10 +54,9 @@ it("opens a backup of 0.4.0 unchanged, and without remarks", async () => {
   const saved = {
     ...firstLayout,
     parts: { lamps: ["porch"] },
-    escrow: [],
     suspended: { rules: ["frost"] },
     lapsed: ["Flag holiday"],
   };
-  const { content, remarks } = await opened(saved);
-  expect([content, remarks]).toEqual([saved, []]);
+  const { content, remarks } = await opened({ ...saved, escrow: [] });
+  expect([content, remarks]).toEqual([{ ...saved, secrets: [] }, []]);
 });

@@ -11,16 +11,17 @@ const { shape } = meshContentSchema;
 
 /** Reads `mesh.json`. The remarks name what the release that made the backup never saved. */
 export const format1Schema = meshContentSchema
+  .omit({ secrets: true })
   .extend({
     /** Since ca314f6b. */
     parts: shape.parts.default({}),
     /** These three since 0.4.0. */
-    escrow: z.optional(shape.escrow),
+    escrow: z.optional(shape.secrets),
     suspended: shape.suspended.default({}),
     lapsed: shape.lapsed.default([]),
   })
   .transform(({ escrow, ...content }) => ({
-    content: { ...content, escrow: escrow ?? [] },
+    content: { ...content, secrets: escrow ?? [] },
     remarks: escrow === undefined ? neverSaved(content.nodes) : [],
   }));
 

@@ -2,10 +2,10 @@
 // Such a target keeps working on the nodes that have it. It gets new standbys only if it was approved.
 import { hash } from "node:crypto";
 import { canonicalJson, type ReadonlyDocument } from "@pi-controller/document";
-import type { OpenedSecret } from "@pi-controller/feature/escrow";
 import type { FormerFile, ImportContext, MigrationContext } from "@pi-controller/feature/migration";
 import type { Formerly } from "@pi-controller/feature/resources";
 import { formerSource, importOwnCopy } from "@pi-controller/feature/resources/migrations";
+import type { OpenedSecret } from "@pi-controller/feature/secrets";
 import { digestOfSecret, newSalt } from "@pi-controller/feature/secrets";
 import { replaceSecrets } from "@pi-controller/feature/secrets/migrations";
 import { stateMap } from "@pi-controller/feature/state";

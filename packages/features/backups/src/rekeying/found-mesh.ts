@@ -101,7 +101,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
       (each) => !leaveOut.includes(itemId("reservations", reservationName(snapshot.content, each))),
     ),
     // These copies are sealed to the former kit.
-    escrow: [],
+    secrets: [],
     backups: { kit, schedule, leftOut: [...leaveOut] },
   };
   const summary: BackupSummary = {

@@ -34,7 +34,7 @@ export type RekeyingComponents = Pick<
   "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "operations" | "state" | "timeZone"
 > &
   Pick<BackupsPorts, "auditedCalls" | "parts" | "signedRecords" | "succession" | "trust"> &
-  Pick<BackupModules, "escrow" | "lostNodes" | "schedule">;
+  Pick<BackupModules, "lostNodes" | "schedule">;
 
 const PLAN_LIFETIME_MS = 3_600_000;
 const MAX_PLANS = 4;
@@ -50,7 +50,8 @@ export class Rekeying {
   constructor(components: RekeyingComponents, { version }: BackupsOptions) {
     this.#components = components;
     this.#version = version;
-    this.#source = new MeshSource(components);
+    // No sealed copy carries over to the new mesh.
+    this.#source = new MeshSource({ ...components, collectSecrets: async () => [] });
   }
 
   /** Takes a snapshot of the mesh, and describes it. @throws MeshError PERMISSION_DENIED unless the caller is an admin */

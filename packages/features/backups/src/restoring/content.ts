@@ -1,20 +1,20 @@
 // The decrypted data that a restore works from.
-import { openedSecretsSchema } from "@pi-controller/feature/escrow";
+import { openedSecretSchema } from "@pi-controller/feature/secrets";
 import { type StateFormat, type StateValue, stateValue } from "@pi-controller/feature/state";
 import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { openWithKit } from "../escrow/opening.ts";
 import type { AgeKey } from "../format/age.ts";
 import { type OpenedBackup, openBackup } from "../format/backup-file.ts";
 import { meshContentSchema, partsOf, savedPartsSchema, suspendedSchema } from "../format/mesh-content.ts";
 import { signedSourceSchema } from "../records.ts";
+import { openWithKit } from "../secrets/opening.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
 const layerSchema = z.object({
   origin: z.object({ meshId: z.string(), node: nodeIdSchema }),
   nodeNames: z.record(z.string(), z.string()),
   parts: savedPartsSchema,
-  secrets: openedSecretsSchema,
+  secrets: z.array(openedSecretSchema),
   suspended: suspendedSchema.optional(),
   leftOut: meshContentSchema.shape.backups.shape.leftOut.unwrap().optional(),
 });

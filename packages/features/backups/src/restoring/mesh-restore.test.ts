@@ -76,8 +76,6 @@ class Objects {
 
   #secrets(): NonNullable<BackupPart<string[]>["secrets"]> {
     return {
-      held: async () => [],
-      observe: () => () => {},
       neededBy: (names) => names.map(digestOf),
       namesIn: (names) => names,
     };

@@ -30,7 +30,6 @@ export function targetsBackupPart(components: TargetsPartComponents): BackupPart
     description: "Backup targets",
     schema: z.array(savedTargetSchema),
     secrets: {
-      ...store.logins.secrets.forBackups,
       neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
       namesIn: (saved) =>
         saved.flatMap(({ place, secretDigest }) => (secretDigest ? `the backup target ${place}` : [])),

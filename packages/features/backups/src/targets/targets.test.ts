@@ -1,4 +1,4 @@
-import { applyAll, heldBy, restoreRequest, savedBy } from "@pi-controller/feature/testing";
+import { applyAll, openedAt, restoreRequest, savedBy } from "@pi-controller/feature/testing";
 import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import { backupTargets, keepBackupTarget, removeBackupTarget } from "../contract/index.ts";
@@ -92,7 +92,7 @@ describe("a target on a server", () => {
     const { add, cardsWith, copy, mesh } = await startMesh("a", "b");
     await add("a");
     const [part = expect.unreachable()] = mesh.peer("b").features.backups.backupParts;
-    const [saved, secrets] = [await savedBy(part), await heldBy(part)];
+    const [saved, secrets] = [await savedBy(part), openedAt(mesh.node("b"))];
     await mesh.call(removeBackupTarget, { id: ID, node: mesh.node("a").id });
     await copy();
     const caller = { calls: mesh.peer("b").dispatcher, context: mesh.caller({ at: "b" }) };

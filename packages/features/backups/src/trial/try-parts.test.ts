@@ -91,7 +91,7 @@ it("fails for invalid data, even in a part that it does not restore", async () =
 });
 
 it("looks for the secrets of the targets, but does not restore them", async () => {
-  const secrets = { held: async () => [], observe: () => () => {}, neededBy: () => ["login"] };
+  const secrets = { neededBy: () => ["login"] };
   const parts = [{ ...refusing("backup-targets", "It was restored"), secrets }];
   const saved = { "backup-targets": { nas: "ssh" } };
   expect(await trial(parts, saved, ["login"])).toEqual(PASSED);

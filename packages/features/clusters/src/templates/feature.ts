@@ -79,11 +79,6 @@ export function templatesFeature(components: TemplatesComponents): Templates {
     description: "Cluster templates",
     schema: z.array(savedTemplateSchema),
     secrets: {
-      async held() {
-        await secrets.load();
-        return (await ifUsed())?.escrowedKeys() ?? [];
-      },
-      observe: (listener) => secrets.observe(listener),
       neededBy: (saved) => saved.flatMap(({ sealed }) => sealed?.keyDigest ?? []),
       namesIn: (saved) => saved.flatMap(({ name, sealed }) => (sealed ? `the cluster template ${name}` : [])),
     },

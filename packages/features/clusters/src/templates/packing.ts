@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { gzipInTurns } from "@pi-controller/runtime/turns";
 import { MAX_TEMPLATE_BYTES } from "../contract/index.ts";
-import type { PackedRevision } from "../records.ts";
 import { HIDDEN, withoutSecrets } from "./read-registries.ts";
 import { type Template, templateSchema } from "./template.ts";
 
@@ -15,17 +14,6 @@ export async function pack(template: Template): Promise<string> {
 export function unpack(packed: string): Template {
   const json = gunzipSync(Buffer.from(packed, "base64"), { maxOutputLength: 8 * MAX_TEMPLATE_BYTES });
   return templateSchema.parse(JSON.parse(json.toString()));
-}
-
-/** The secret whose digest identifies the revision. */
-export function textOf({ packed, salt }: PackedRevision): string {
-  return JSON.stringify([salt, packed]);
-}
-
-/** @param text one that a verified record names */
-export function revisionIn(text: string): PackedRevision {
-  const [salt, packed] = JSON.parse(text) as [string, string];
-  return { salt, packed };
 }
 
 /** Leaves out passwords, and the text of each manifest that has a Secret. */

@@ -1,17 +1,18 @@
 // A template with its secrets in a backup. Its holders encrypt it with a key that follows from its secret salt.
-import type { HeldSecret, OpenedSecret, SealedData } from "@pi-controller/feature/escrow";
-import { escrowedKey, openData, sealData } from "@pi-controller/feature/escrowed-key";
-import { digestOfSecret } from "@pi-controller/feature/secrets";
+import {
+  dataKeyOf,
+  digestOfSecret,
+  type OpenedSecret,
+  openData,
+  type SealedData,
+  sealData,
+} from "@pi-controller/feature/secrets";
 import { parseJson } from "@pi-controller/schema";
 import { type PackedRevision, packedRevisionSchema, type SavedTemplate } from "../records.ts";
-import { textOf } from "./packing.ts";
-
-export function keyOfRevision({ salt }: PackedRevision): HeldSecret {
-  return escrowedKey(Buffer.from(salt));
-}
+import { textOf } from "./revision-text.ts";
 
 export function sealRevision(revision: PackedRevision): SealedData {
-  return sealData(keyOfRevision(revision), Buffer.from(JSON.stringify(revision)));
+  return sealData(dataKeyOf(revision.salt), Buffer.from(JSON.stringify(revision)));
 }
 
 /** @returns the packed template, if it is the revision that an admin had signed; null as `openData` */

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { FeatureContext } from "@pi-controller/feature";
-import { TestMesh } from "@pi-controller/feature/testing";
+import { openedAt, TestMesh } from "@pi-controller/feature/testing";
 import { encodeJson } from "@pi-controller/mesh";
 import type { OperationPlan, StepAction } from "@pi-controller/operations";
 import { describe, expect, it, vi } from "vitest";
@@ -196,16 +196,12 @@ describe("a node that does not hold a template", () => {
     expect(emit.mock.calls).toMatchObject([["kubernetes.template.omitted", { data: { template: "mine" } }]]);
   });
 
-  it("backs up its password in a form that only a holder's escrowed key opens", async () => {
+  it("backs up its password in a form that only a holder's sealed key opens", async () => {
     const { holders, mesh, outsider } = await startMesh();
     const partAt = (name = "") => mesh.peer(name).features.templates.backupParts[0];
     const [saved] = (await mesh.run(Promise.resolve(partAt(outsider)?.save()))) as [SavedTemplate];
-    expect(await partAt(outsider)?.secrets?.held()).toEqual([]);
-    const held = (await partAt(holders()[0])?.secrets?.held()) ?? [];
-    const secrets = held.map(({ content, digest }) => ({
-      digest,
-      content: Buffer.from(content).toString("base64"),
-    }));
+    expect(openedAt(mesh.node(outsider))).toEqual([]);
+    const secrets = openedAt(mesh.node(holders()[0] ?? ""));
     expect(unpack(openRevision(saved, secrets) ?? "").registries.configs.nas?.auth.password).toBe(
       "correct-horse",
     );

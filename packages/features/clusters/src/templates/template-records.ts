@@ -1,6 +1,12 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
-import { type Candidate, Secrets, type SecretsContext, secretsFormat } from "@pi-controller/feature/secrets";
+import {
+  type Candidate,
+  dataKeyOf,
+  Secrets,
+  type SecretsContext,
+  secretsFormat,
+} from "@pi-controller/feature/secrets";
 import { refusalOf } from "@pi-controller/feature/signing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
@@ -10,6 +16,7 @@ import type { manifest } from "../manifest.ts";
 import { formerTemplates } from "../migrations/index.ts";
 import { ownKubeNode } from "../own-kube-node.ts";
 import { MAX_TEMPLATE_MESSAGE_BYTES } from "../records.ts";
+import { revisionIn } from "./revision-text.ts";
 
 export interface TemplateRecordsComponents
   extends ResourceContext,
@@ -43,6 +50,7 @@ export class TemplateRecords {
       maxBytes: MAX_TEMPLATE_MESSAGE_BYTES,
       prepare: () => this.resources.log.adopt(),
       placementOf: (secret) => this.#placementOf(secret),
+      sealedAs: ({ text }) => [dataKeyOf(revisionIn(text).salt)],
       mayFetch: (node, _secret, reason) => this.#mayRead(node, reason),
     });
     this.resources.observe(() => this.secrets.update());

@@ -1,7 +1,6 @@
 import type { FeatureContext } from "@pi-controller/feature";
-import type { HeldSecret, SealedData } from "@pi-controller/feature/escrow";
 import type { Problem } from "@pi-controller/feature/problems";
-import { digestOfSecret, type KeptSecret, newSalt } from "@pi-controller/feature/secrets";
+import { digestOfSecret, newSalt, type SealedData } from "@pi-controller/feature/secrets";
 import { askPeer } from "@pi-controller/mesh";
 import type { AskingNode, StepContext } from "@pi-controller/operations";
 import { type CallContext, requireRevision } from "@pi-controller/procedures";
@@ -9,7 +8,6 @@ import { didYouMean, SerialQueue, type Service, SingleTimer } from "@pi-controll
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { TemplateSummary } from "../contract/index.ts";
 import {
-  type PackedRevision,
   redactedTemplateMethod,
   sealedTemplateMethod,
   TEMPLATE_QUESTION,
@@ -17,8 +15,9 @@ import {
   templateReferenceSchema,
 } from "../records.ts";
 import { builtInTemplates } from "./built-in.ts";
-import { hasSecrets, pack, redacted, revisionIn, textOf, unpack } from "./packing.ts";
-import { keyOfRevision, sealRevision } from "./sealed-revisions.ts";
+import { hasSecrets, pack, redacted, unpack } from "./packing.ts";
+import { revisionIn, textOf } from "./revision-text.ts";
+import { sealRevision } from "./sealed-revisions.ts";
 import type { Template } from "./template.ts";
 import type { NamedTemplate } from "./template-file.ts";
 import { unavailableTemplate } from "./template-problems.ts";
@@ -54,8 +53,6 @@ export class TemplateStore implements Service {
   /** Texts by revision. They are never written to the disk. */
   readonly #fetched = new Map<string, string>();
   readonly #expiry: SingleTimer;
-  /** Unpacking is slow, and the escrow asks often. */
-  readonly #hasSecrets = new WeakMap<KeptSecret, boolean>();
 
   constructor(components: Components, records: TemplateRecords) {
     this.#components = components;
@@ -234,18 +231,11 @@ export class TemplateStore implements Service {
     return packed;
   }
 
-  /** The keys for `findSealed`. */
-  escrowedKeys(): HeldSecret[] {
-    return this.all().flatMap(({ revision }) => {
-      const held = this.#heldWithSecrets(revision);
-      return held === undefined ? [] : keyOfRevision(held);
-    });
-  }
-
   /** A revision with its secrets, which only the emergency kit or an admin's password opens. */
   findSealed({ revision }: TemplateReference): SealedData | null {
-    const held = this.#heldWithSecrets(revision);
-    return held === undefined ? null : sealRevision(held);
+    const secret = this.#records.secrets.get(revision);
+    const held = secret && revisionIn(secret.text);
+    return held && hasSecrets(unpack(held.packed)) ? sealRevision(held) : null;
   }
 
   /** Like `findSealed`, but asks the holders if this node is not one. */
@@ -258,14 +248,6 @@ export class TemplateStore implements Service {
         () => null,
       );
     return sealed;
-  }
-
-  #heldWithSecrets(revision: string): PackedRevision | undefined {
-    const secret = this.#records.secrets.get(revision);
-    if (secret === undefined) return undefined;
-    const held = revisionIn(secret.text);
-    if (!this.#hasSecrets.has(secret)) this.#hasSecrets.set(secret, hasSecrets(unpack(held.packed)));
-    return this.#hasSecrets.get(secret) === true ? held : undefined;
   }
 
   #revisionsOf(name: string): readonly string[] {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import {
   applyAll,
+  openedAt,
   type RequestOverrides,
   restoreRequest,
   savedBy,
@@ -40,10 +41,7 @@ async function createMesh() {
     return work;
   }
   async function requestWith(overrides: RequestOverrides = {}) {
-    const secrets = (await partAt("pi-b").secrets.held()).map(({ content, digest }) => ({
-      digest,
-      content: Buffer.from(content).toString("base64"),
-    }));
+    const secrets = openedAt(mesh.node("pi-b"));
     const caller = { calls: mesh.peer("pi-a").dispatcher, context: mesh.caller({ at: "pi-a" }) };
     return restoreRequest(caller, { "pi-b": mesh.node("pi-c").id }, { secrets, ...overrides });
   }
@@ -76,11 +74,11 @@ it("gives a node's successor a directory that is larger than a call", async () =
   expect(readFileSync(fileOf("pi-c", "camera")).equals(photo)).toBe(true);
 });
 
-it("opens the files only with the key that their node has put into the escrow", async () => {
-  const { differencesOf, part, save, write } = await createMesh();
+it("opens the files only with the key that their node has sealed", async () => {
+  const { differencesOf, mesh, part, save, write } = await createMesh();
   write("sync", "token");
   const saved = await save();
-  expect([await part.secrets.held(), part.secrets.neededBy(saved).length]).toEqual([[], 1]);
+  expect([openedAt(mesh.node("pi-a")), part.secrets.neededBy(saved).length]).toEqual([[], 1]);
   expect(await differencesOf(saved, { secrets: [] })).toMatchObject([
     { name: "pi-b:sync", problem: expect.stringContaining("lacks the key") },
   ]);

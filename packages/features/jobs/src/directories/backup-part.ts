@@ -1,8 +1,8 @@
-// Jobs' directories in backups. They may contain secrets, so each node encrypts its own, and puts the key into the escrow.
+// Jobs' directories in backups. They may contain secrets, so each node encrypts its own, with a key that `Secrets` keeps.
 import { defineCollection } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { sealedDataSchema } from "@pi-controller/feature/escrow";
+import { sealedDataSchema } from "@pi-controller/feature/secrets";
 import { peerMethod } from "@pi-controller/mesh";
 import { procedure } from "@pi-controller/procedures/contract";
 import { type NodeId, nodeIdSchema, sha256Schema } from "@pi-controller/schema";

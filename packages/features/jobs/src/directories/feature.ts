@@ -1,9 +1,9 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
-import type { HeldSecret } from "@pi-controller/feature/escrow";
+import { dataKeyOf, Secrets, secretsFormat } from "@pi-controller/feature/secrets";
 import { serveMethod } from "@pi-controller/mesh";
 import { implement } from "@pi-controller/procedures";
-import { backgroundService, Emitter } from "@pi-controller/runtime";
+import { backgroundService } from "@pi-controller/runtime";
 import type { manifest } from "../manifest.ts";
 import type { DirectoriesPort } from "../ports.ts";
 import {
@@ -43,23 +43,21 @@ export function directoriesFeature(context: Context): Parts & { readonly port: D
 }
 
 function directoryBackups(context: Context, directories: () => Promise<JobDirectories>): Parts {
-  const { logger, network } = context;
-  const held: HeldSecret[] = [];
-  const changes = new Emitter<void>((error) => logger.warn({ error }, "Could not put a key into the escrow"));
-  function escrow(key: HeldSecret): void {
-    held.push(key);
-    changes.emit();
-  }
+  const { network, state } = context;
+  const secrets = new Secrets(context, {
+    name: "job-directories",
+    file: state.open("directoryKey", secretsFormat),
+    placementOf: ({ isHeld }) => (isHeld ? { copies: 0, isUsedHere: true } : undefined),
+    sealedAs: ({ text }) => [dataKeyOf(text)],
+  });
   let loading: Promise<OwnArchives> | undefined;
   const own = (): Promise<OwnArchives> =>
     (loading ??= import("./own-archives.ts").then(
-      async ({ OwnArchives }) => new OwnArchives({ ...context, directories: await directories(), escrow }),
+      async ({ OwnArchives }) => new OwnArchives({ ...context, directories: await directories(), secrets }),
     ));
   const part: BackupPart<SavedDirectory[]> = {
     ...directoriesBackupPart(context),
     secrets: {
-      held: async () => held,
-      observe: (listener) => changes.on(listener),
       neededBy: (saved) => saved.flatMap(({ files }) => files?.archive.keyDigest ?? []),
       // Its keys only protect the files in backups.
       namesIn: () => [],
@@ -71,6 +69,7 @@ function directoryBackups(context: Context, directories: () => Promise<JobDirect
     backupParts: [part],
     procedures: [implement(restoreAtNode, async (input) => (await own()).receive(input))],
     services: [
+      secrets,
       backgroundService("job directories for backups", (subscriptions) =>
         subscriptions.add(
           serveMethod(network, usedMethod, async () => (await own()).used()),

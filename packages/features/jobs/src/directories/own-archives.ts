@@ -1,9 +1,14 @@
-import { randomBytes } from "node:crypto";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { HeldSecret, SealedData } from "@pi-controller/feature/escrow";
-import { escrowedKey, sealData } from "@pi-controller/feature/escrowed-key";
+import {
+  dataKeyOf,
+  newSalt,
+  type Plaintext,
+  type SealedData,
+  type Secrets,
+  sealData,
+} from "@pi-controller/feature/secrets";
 import { RateLimiter, SerialQueue } from "@pi-controller/runtime";
 import { type NodeId, requireNoWait } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -13,8 +18,8 @@ import type { JobDirectories } from "./job-directories.ts";
 
 export interface OwnArchivesComponents extends Pick<FeatureContext<typeof manifest>, "clock" | "paths"> {
   readonly directories: Pick<JobDirectories, "pack" | "restore" | "used">;
-  /** Called once, with the key of all archives. */
-  readonly escrow: (key: HeldSecret) => void;
+  /** Keeps the one key of all archives. */
+  readonly secrets: Pick<Secrets, "all" | "keep" | "load">;
 }
 
 /** Hands out this node's job directories for backups, and takes them back. */
@@ -23,8 +28,6 @@ export class OwnArchives {
   readonly #limiter = new RateLimiter({ burst: 200, perSecond: 0.1, maxSenders: 256 });
   /** Only one archive is in memory at a time, however many nodes ask. */
   readonly #packing = new SerialQueue();
-  /** Each backup has its own copy of the key, so it need not outlast this process. */
-  #key: HeldSecret | undefined;
 
   constructor(components: OwnArchivesComponents) {
     this.#components = components;
@@ -40,7 +43,7 @@ export class OwnArchives {
     requireNoWait(this.#limiter.take(askedBy, clock.monotonic()), "Too many requests for jobs' directories");
     return this.#packing.run(async () => {
       const archive = await directories.pack(key);
-      return archive === null ? null : sealData(this.#escrowedKey(), Buffer.from(archive, "base64"));
+      return archive === null ? null : sealData(await this.#key(), Buffer.from(archive, "base64"));
     });
   }
 
@@ -59,11 +62,12 @@ export class OwnArchives {
     return null;
   }
 
-  #escrowedKey(): HeldSecret {
-    if (this.#key === undefined) {
-      this.#key = escrowedKey(randomBytes(32));
-      this.#components.escrow(this.#key);
-    }
-    return this.#key;
+  async #key(): Promise<Plaintext> {
+    const { secrets } = this.#components;
+    await secrets.load();
+    const kept = secrets.all()[0]?.[1].text;
+    const text = kept ?? newSalt();
+    if (kept === undefined) await secrets.keep({ text });
+    return dataKeyOf(text);
   }
 }

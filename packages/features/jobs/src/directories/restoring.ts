@@ -1,7 +1,7 @@
 // Sends the saved job directories to the nodes that take the place of theirs.
 import { hash } from "node:crypto";
 import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { openData } from "@pi-controller/feature/escrowed-key";
+import { openData } from "@pi-controller/feature/secrets";
 import type { NodeId } from "@pi-controller/schema";
 import { REPLACED_FILES } from "../root/archives.ts";
 import { nameOf, restoreAtNode, type SavedDirectory, whyUnsaved } from "./backup-part.ts";

@@ -1,10 +1,11 @@
 // Up to release 0.4.0, a secret was the XOR of three parts, and each of three keepers had a share that lacked a different one.
 // No node can restore it alone, so a keeper holds its share as a secret of its own until another keeper has been upgraded too.
 import { isDeepStrictEqual } from "node:util";
-import type { HeldSecret, OpenedSecret } from "@pi-controller/feature/escrow";
 import {
   digestOfSecret,
   type KeptSecret,
+  type OpenedSecret,
+  type Plaintext,
   type Secrets,
   type SecretsContext,
 } from "@pi-controller/feature/secrets";
@@ -47,7 +48,21 @@ export function keptSecretOf(digest: string, shares: readonly Share[], terms: ob
 
 /** The digest by which a job names a secret, or the secret that it is a share of. */
 export function jobDigestOf([digest, { note }]: Entry): string {
-  return (Reflect.get(Object(note) as object, "shareOf") as string | undefined) ?? digest;
+  return shareOf(note) ?? digest;
+}
+
+/** The digest of the secret that a node has a share of; undefined if it has the whole. */
+export function shareOf(note: unknown): string | undefined {
+  return Reflect.get(Object(note) as object, "shareOf") as string | undefined;
+}
+
+/** The parts of a share, which a backup brings together with those of other keepers; undefined for a whole secret. */
+export function piecesOf(secret: KeptSecret): Plaintext[] | undefined {
+  const digest = shareOf(secret.note);
+  if (digest === undefined) return undefined;
+  return shareIn([digestOfSecret(secret.text), secret]).flatMap((part, piece) =>
+    part === null ? [] : [{ digest, piece, content: Buffer.from(part, "base64") }],
+  );
 }
 
 export function hasAllPieces(copies: readonly OpenedSecret[]): boolean {
@@ -99,15 +114,6 @@ export class FormerShares implements Service {
     await this.#reconciler.settled();
   }
 
-  /** The parts of this node's shares, which a backup brings together. */
-  async held(): Promise<HeldSecret[]> {
-    return (await this.#standingShares()).flatMap(({ binding: { digest }, entry }) =>
-      shareIn(entry).flatMap((part, piece) =>
-        part === null ? [] : [{ digest, piece, content: Buffer.from(part, "base64") }],
-      ),
-    );
-  }
-
   /** @returns undefined unless two keepers hand over their shares, or this node has one of them */
   async collect(binding: SecretsBinding, lock?: string): Promise<KeptSecret | undefined> {
     const { network, nodes, secrets } = this.#components;
@@ -120,9 +126,16 @@ export class FormerShares implements Service {
     const answers = (await Promise.allSettled(requests)).flatMap((each) =>
       "value" in each ? [each.value] : [],
     );
-    const shares = [...(own ? [shareIn(own)] : []), ...answers.map(({ share }) => share)];
-    if (combine(shares, digest) === undefined) return undefined;
-    return keptSecretOf(digest, shares, Object(own?.[1].note ?? answers[0]?.note) as object);
+    const offers = own
+      ? [{ share: shareIn(own), note: termsSchema.parse(own[1].note) }, ...answers]
+      : answers;
+    // The terms say who else gets the secret, so they count only if keepers that together have it agree on the audience.
+    for (const { note } of own ? offers.slice(0, 1) : offers) {
+      const agreeing = offers.filter((each) => isDeepStrictEqual(each.note.audience, note.audience));
+      const shares = agreeing.map(({ share }) => share);
+      if (combine(shares, digest) !== undefined) return keptSecretOf(digest, shares, note);
+    }
+    return undefined;
   }
 
   async #recombine(): Promise<void> {

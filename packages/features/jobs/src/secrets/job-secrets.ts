@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { HeldSecret } from "@pi-controller/feature/escrow";
 import {
   type Candidate,
   digestOfSecret,
@@ -26,7 +25,7 @@ import { MeshError, type NodeId, parseJson, requireNoWait } from "@pi-controller
 import { MAX_KEEPERS, type SecretsBinding, type SecretValues } from "../contract/attachments.ts";
 import { Sweeper } from "../files/sweeper.ts";
 import type { manifest } from "../manifest.ts";
-import { FormerShares, jobDigestOf } from "../migrations/shares.ts";
+import { FormerShares, jobDigestOf, piecesOf, shareOf } from "../migrations/shares.ts";
 import {
   type Audience,
   admitLock,
@@ -96,6 +95,7 @@ export class JobSecrets implements Service {
       prepare: async () => (this.#standing = await components.standingSecrets()),
       placementOf: (secret) => this.#placementOf(secret),
       mayFetch,
+      sealedAs: piecesOf,
     });
     this.#shares = new FormerShares({ ...components, mayFetch, secrets: this.secrets });
     this.#sweeper = new Sweeper(components, () => this.#sweep());
@@ -120,11 +120,6 @@ export class JobSecrets implements Service {
   /** Call it when a schedule or service has changed. */
   update(): void {
     this.secrets.update();
-  }
-
-  /** Those of schedules and services, for backups. */
-  async held(): Promise<HeldSecret[]> {
-    return [...(await this.secrets.forBackups.held()), ...(await this.#shares.held())];
   }
 
   /**
@@ -273,6 +268,9 @@ export class JobSecrets implements Service {
   /** Only the secrets of schedules and services are passed on. `#sweep` erases the others. */
   #placementOf({ digest, isHeld, note }: Candidate): Placement | "kept" | undefined {
     const { matches, nodes } = this.#components;
+    const whole = shareOf(note);
+    if (whole !== undefined && isHeld && this.#standing.some(({ binding }) => binding.digest === whole))
+      return { copies: 0, isUsedHere: true };
     // Digests are public, so another job could name these secrets with nodes of its own choice.
     const audience = this.#standing.find(
       (job) =>

@@ -1,4 +1,7 @@
 import { type StateSamples, secretsSample } from "@pi-controller/feature/testing";
 import type { manifest } from "../manifest.ts";
 
-export const stateSamples: StateSamples<typeof manifest> = { secrets: secretsSample };
+export const stateSamples: StateSamples<typeof manifest> = {
+  secrets: secretsSample,
+  directoryKey: secretsSample,
+};

@@ -3,7 +3,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { withResources } from "@pi-controller/feature/resources";
 import { signRecord } from "@pi-controller/feature/signing";
 import { stateMap } from "@pi-controller/feature/state";
-import { applyAll, heldBy, restoreRequest, savedBy, TestMesh } from "@pi-controller/feature/testing";
+import { applyAll, openedAt, restoreRequest, savedBy, TestMesh } from "@pi-controller/feature/testing";
 import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
@@ -71,7 +71,7 @@ describe("the MQTT connection", () => {
     const { mesh, read, save } = await start();
     await save("a", spec);
     const [part = expect.unreachable()] = mesh.peer("a").features.mqtt.backupParts ?? [];
-    const [saved, secrets] = [await savedBy(part), await heldBy(part)];
+    const [saved, secrets] = [await savedBy(part), openedAt(mesh.node("a"))];
     await save("a", { ...spec, url: "mqtt://moved" });
     const request = restoreRequest(
       { calls: mesh.peer("a").dispatcher, context: mesh.caller() },

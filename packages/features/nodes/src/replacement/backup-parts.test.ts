@@ -39,8 +39,6 @@ async function sceneWith(...notes: readonly Note[]) {
     signedChangeKind: "note-change",
     schema: z.array(noteSchema),
     secrets: {
-      held: async () => [],
-      observe: () => () => {},
       neededBy: (saved) => saved.flatMap(({ secretDigest }) => secretDigest ?? []),
     },
     save: () => undefined,
@@ -53,7 +51,7 @@ async function sceneWith(...notes: readonly Note[]) {
     },
   };
   scene.features.push({ backupParts: [part] });
-  scene.escrowed.push({ digest: DIGEST, sealed: "sealed hunter2" });
+  scene.sealedCopies.push({ digest: DIGEST, sealed: "sealed hunter2" });
   return { part, requests, restored, scene };
 }
 

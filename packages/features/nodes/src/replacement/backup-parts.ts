@@ -1,12 +1,15 @@
 import { type BackupPart, type PartRestoreRequest, signedObjectsOf } from "@pi-controller/feature/backup";
-import type { OpenedSecret } from "@pi-controller/feature/escrow";
 import { type Handover, type HandoverRequest, partTasks } from "@pi-controller/feature/recovery";
+import type { OpenedSecret } from "@pi-controller/feature/secrets";
 import * as z from "zod";
 import type { ReplacementComponents } from "./ports.ts";
 import { copiesAt, openingOnce, sealedCopySchema, tasksAwaitingPassword, unopened } from "./secrets.ts";
 import { isSignedThrough } from "./signatures.ts";
 
-type Components = Pick<ReplacementComponents, "escrow" | "features" | "nodes" | "signatureList" | "trust">;
+type Components = Pick<
+  ReplacementComponents,
+  "features" | "nodes" | "sealedCopies" | "signatureList" | "trust"
+>;
 
 /** An object that was suspended, or signed through the old node. */
 const doubtSchema = z.object({ name: z.string(), isInEffect: z.boolean() });
@@ -24,13 +27,13 @@ type Saved = z.infer<ReturnType<typeof savedSchemaOf>>;
 
 /** Moves a node's objects as a restore would, from the mesh's own copy instead of a backup. */
 export function backupPartHandover(components: Components, part: BackupPart): Handover<Saved> {
-  const { escrow, nodes } = components;
-  const open = openingOnce(escrow);
+  const { nodes, sealedCopies } = components;
+  const open = openingOnce(sealedCopies);
   const digestsIn = (data: unknown): readonly string[] => part.secrets?.neededBy(data) ?? [];
   const prepare = async (request: HandoverRequest, saved: Saved | undefined) => {
     const objects = await part.ofNode?.({ id: request.oldNode, name: request.oldName }, saved?.data);
     const suspects = await suspectsOf(components, request, { part, doubts: saved?.doubts ?? [] });
-    const copies = [...(saved?.copies ?? []), ...copiesAt(escrow, nodes.all(), digestsIn(objects))];
+    const copies = [...(saved?.copies ?? []), ...copiesAt(sealedCopies, nodes.all(), digestsIn(objects))];
     return { objects, copies, restore: { ...restoreRequestOf(components, request), suspects } };
   };
   return {
@@ -43,7 +46,7 @@ export function backupPartHandover(components: Components, part: BackupPart): Ha
       const doubts = (await signedObjects(components, id, part))
         .filter(({ isInEffect, isSignedThere }) => isSignedThere || !isInEffect)
         .map(({ isInEffect, name }) => ({ name, isInEffect }));
-      return { data, doubts, copies: copiesAt(escrow, [id], digestsIn(data)) };
+      return { data, doubts, copies: copiesAt(sealedCopies, [id], digestsIn(data)) };
     },
     async tasks(request, saved) {
       const { copies, objects, restore } = await prepare(request, saved);

@@ -1,14 +1,14 @@
 import type { Feature, FeatureContext, SignedRecord, SignedRecordSource } from "@pi-controller/feature";
-import type { OpenedSecret } from "@pi-controller/feature/escrow";
+import type { OpenedSecret } from "@pi-controller/feature/secrets";
 import type { Vault } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId, Rule } from "@pi-controller/schema";
 import type { FormerNodes } from "./records.ts";
 
-/** A node's sealed copy of a secret. Only the escrow knows its other fields. */
+/** A node's sealed copy of a secret. A replacement only passes its other fields on. */
 export type SealedCopy = Pick<OpenedSecret, "digest" | "piece">;
 
-export interface EscrowPort {
+export interface SealedCopiesPort {
   copiesAt(node: NodeId): readonly SealedCopy[];
   /** Skips the copies that do not open. @throws MeshError PERMISSION_DENIED unless the caller is an admin */
   open(copies: readonly SealedCopy[], password: string, call: CallContext): Promise<readonly OpenedSecret[]>;
@@ -37,7 +37,7 @@ export interface ReplacementPorts {
   readonly features: () => readonly Pick<Feature, "backupParts" | "handovers" | "signedRecords">[];
   /** Calls through the gateway, so that each change is authorized and audited. */
   readonly auditedCalls: FeatureContext["calls"];
-  readonly escrow: EscrowPort;
+  readonly sealedCopies: SealedCopiesPort;
   readonly signatureList: SignatureListPort;
   readonly revoke: (
     request: { id: NodeId; reason: string; retired: boolean; password: string },

@@ -37,8 +37,8 @@ export class Scene {
   readonly guarded = new Set<string>();
   /** Further features of each node. */
   readonly features: Feature[] = [];
-  /** The old node's copies in the escrow, which its revocation deletes. */
-  readonly escrowed: (SealedCopy & { readonly sealed: string })[] = [];
+  /** The old node's sealed copies, which its revocation deletes. */
+  readonly sealedCopies: (SealedCopy & { readonly sealed: string })[] = [];
   readonly revocations: Parameters<ReplacementPorts["revoke"]>[0][] = [];
   readonly renewed: string[] = [];
   certifiedNames: readonly string[] = [];
@@ -117,7 +117,7 @@ export class Scene {
 
   async #revoke(): Promise<void> {
     this.places.clear();
-    this.escrowed.length = 0;
+    this.sealedCopies.length = 0;
     await this.mesh.remove("old");
   }
 
@@ -201,8 +201,8 @@ export class Scene {
       certify: async () => {
         this.certifiedNames = this.#requestedNames;
       },
-      escrow: {
-        copiesAt: (node) => (node === OLD ? this.escrowed : []),
+      sealedCopies: {
+        copiesAt: (node) => (node === OLD ? this.sealedCopies : []),
         open: async (copies) =>
           sealedSchema
             .parse(copies)

@@ -1,9 +1,10 @@
-// The secrets of the objects that move. Their copies in the escrow open only with an admin's password.
-import type { OpenedSecret } from "@pi-controller/feature/escrow";
+// The secrets of the objects that move. Their sealed copies open only with an admin's password.
+
 import { requirePassword, type Task } from "@pi-controller/feature/recovery";
+import type { OpenedSecret } from "@pi-controller/feature/secrets";
 import { type NodeId, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
-import type { EscrowPort, SealedCopy } from "./ports.ts";
+import type { SealedCopiesPort, SealedCopy } from "./ports.ts";
 
 export const sealedCopySchema: z.ZodType<SealedCopy> = z.looseObject({
   digest: sha256Schema,
@@ -12,19 +13,19 @@ export const sealedCopySchema: z.ZodType<SealedCopy> = z.looseObject({
 
 /** The copies of these secrets in the documents of the nodes. */
 export function copiesAt(
-  escrow: EscrowPort,
+  port: SealedCopiesPort,
   nodes: readonly NodeId[],
   digests: readonly string[],
 ): SealedCopy[] {
-  return nodes.flatMap((node) => escrow.copiesAt(node)).filter(({ digest }) => digests.includes(digest));
+  return nodes.flatMap((node) => port.copiesAt(node)).filter(({ digest }) => digests.includes(digest));
 }
 
 /** Checking a password takes a Pi seconds, so a further attempt with the same copies gets the earlier result. */
-export function openingOnce(escrow: EscrowPort): EscrowPort["open"] {
+export function openingOnce(port: SealedCopiesPort): SealedCopiesPort["open"] {
   let last: { readonly text: string; readonly secrets: readonly OpenedSecret[] } | undefined;
   return async (copies, password, call) => {
     const text = JSON.stringify(copies);
-    if (last?.text !== text) last = { text, secrets: await escrow.open(copies, password, call) };
+    if (last?.text !== text) last = { text, secrets: await port.open(copies, password, call) };
     return last.secrets;
   };
 }

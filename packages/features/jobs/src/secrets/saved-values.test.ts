@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
-import { PLACEHOLDER } from "@pi-controller/feature/escrow";
+import { PLACEHOLDER } from "@pi-controller/feature/secrets";
 import { expect, it } from "vitest";
-import { savedValues } from "./escrowed.ts";
+import { savedValues } from "./saved-values.ts";
 
 const values = { KEY: "hunter2" };
 const text = JSON.stringify({ jobId: "backup", salt: "c2FsdA==", isFixed: true, values });

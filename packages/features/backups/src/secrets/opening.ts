@@ -1,5 +1,5 @@
 // Produces `PartRestoreRequest.secrets`. A copy that does not open is skipped: its part reports the secret as missing.
-import type { OpenedSecret } from "@pi-controller/feature/escrow";
+import { keyOfCopy, type OpenedSecret, type SealedCopy } from "@pi-controller/feature/secrets";
 import { nextTurn } from "@pi-controller/runtime/turns";
 import { MeshError } from "@pi-controller/schema";
 import type { AuthorityKey } from "@pi-controller/trust";
@@ -7,15 +7,14 @@ import { openAsAuthority } from "@pi-controller/trust/authority-box";
 import { unseal } from "@pi-controller/trust/crypto";
 import { type AgeKey, decrypt } from "../format/age.ts";
 import type { MeshContent } from "../format/mesh-content.ts";
-import { keyOf, type SealedSecret } from "./records.ts";
 
 /** Opens a backup's secrets with the key that has opened the backup. A trial's key only lists those that the kit would open. */
 export async function openWithKit(
-  { backups, escrow }: Pick<MeshContent, "backups" | "escrow">,
+  { backups, secrets }: Pick<MeshContent, "backups" | "secrets">,
   key: AgeKey,
 ): Promise<OpenedSecret[]> {
   const sealedTo = (...recipients: string[]) =>
-    escrow.filter(({ kits }) => recipients.some((recipient) => kits.includes(recipient)));
+    secrets.filter(({ kits }) => recipients.some((recipient) => kits.includes(recipient)));
   if (key.recipient === backups.trialRecipient) {
     const { admins = [], kit } = backups;
     const copies = kit === undefined ? sealedTo(...admins) : sealedTo(kit.recipient);
@@ -26,15 +25,15 @@ export async function openWithKit(
 
 /** Opens copies without the kit, in the mesh in which they were sealed. */
 export function openWithAuthority(
-  copies: readonly SealedSecret[],
+  copies: readonly SealedCopy[],
   { seed }: Pick<AuthorityKey, "seed">,
 ): Promise<OpenedSecret[]> {
-  return openAll(copies, (copy) => openAsAuthority(seed, copy.keyForAuthority, keyOf(copy)));
+  return openAll(copies, (copy) => openAsAuthority(seed, copy.keyForAuthority, keyOfCopy(copy)));
 }
 
 async function openAll(
-  copies: readonly SealedSecret[],
-  unwrapKey: (copy: SealedSecret) => Promise<Uint8Array>,
+  copies: readonly SealedCopy[],
+  unwrapKey: (copy: SealedCopy) => Promise<Uint8Array>,
 ): Promise<OpenedSecret[]> {
   // Most secrets have several holders.
   const distinct = new Map<string, OpenedSecret>();
@@ -42,8 +41,8 @@ async function openAll(
     try {
       const key = await unwrapKey(copy);
       if (key.byteLength !== 32) continue;
-      const content = Buffer.from(unseal(key, copy.content, keyOf(copy))).toString("base64");
-      distinct.set(`${keyOf(copy)} ${content}`, { digest: copy.digest, piece: copy.piece, content });
+      const content = Buffer.from(unseal(key, copy.content, keyOfCopy(copy))).toString("base64");
+      distinct.set(`${keyOfCopy(copy)} ${content}`, { digest: copy.digest, piece: copy.piece, content });
     } catch (error) {
       if (!(error instanceof MeshError)) throw error;
     }

@@ -1,18 +1,24 @@
-// For secret data that is too large for the escrow: the part saves the ciphertext, and only the key is escrowed.
+// For secret data that is too large for a sealed copy: the backup part saves the ciphertext, and the copy has only the key.
 import { hash } from "node:crypto";
 import { errorCode } from "@pi-controller/runtime";
+import { sha256Schema } from "@pi-controller/schema";
 import { deriveKey, seal, unseal } from "@pi-controller/trust/crypto";
-import type { HeldSecret, OpenedSecret, SealedData } from "./escrow.ts";
+import * as z from "zod";
+import type { OpenedSecret, Plaintext } from "./sealed-copy.ts";
 
+/** Stored backups were encrypted with this text. */
 const PURPOSE = "escrowed data";
 
-/** @param secret random bytes. @returns a key for `sealData`, which `PartSecrets.held` has to list */
-export function escrowedKey(secret: Uint8Array): HeldSecret {
-  const content = deriveKey(secret, PURPOSE);
+export const sealedDataSchema = z.object({ keyDigest: sha256Schema, ciphertext: z.string() });
+export type SealedData = z.infer<typeof sealedDataSchema>;
+
+/** @param secret random text that `Secrets` keeps. @returns a key for `sealData`, which its `sealedAs` has to give */
+export function dataKeyOf(secret: string): Plaintext {
+  const content = deriveKey(Buffer.from(secret), PURPOSE);
   return { digest: hash("sha256", content), content };
 }
 
-export function sealData(key: HeldSecret, data: Uint8Array): SealedData {
+export function sealData(key: Plaintext, data: Uint8Array): SealedData {
   return { keyDigest: key.digest, ciphertext: seal(key.content, data, PURPOSE) };
 }
 

@@ -1,5 +1,4 @@
-import { type OpenedSecret, PLACEHOLDER } from "@pi-controller/feature/escrow";
-import { digestOfSecret } from "@pi-controller/feature/secrets";
+import { digestOfSecret, type OpenedSecret, PLACEHOLDER } from "@pi-controller/feature/secrets";
 import { parseJson } from "@pi-controller/schema";
 import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
 import { hasAllPieces, joinPieces } from "../migrations/shares.ts";

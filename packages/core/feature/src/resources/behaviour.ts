@@ -3,7 +3,7 @@ import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { BackupPart, PartRestoreRequest } from "../backup.ts";
 import type { FeatureContext } from "../index.ts";
 import type { Candidate, KeptSecret, Placement, SecretsContext } from "../secrets/index.ts";
-import type { RequiredRights } from "../signatures.ts";
+import type { RequiredRights, SignedRecordSource } from "../signatures.ts";
 import type { StateMap } from "../state/index.ts";
 import type { FormerSource } from "./edit.ts";
 
@@ -131,8 +131,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   checkDeletion?(spec: Spec, call: CallContext): void | Promise<void>;
   /** Replaces the declared rights for the main part. All nodes must compute the same. @param spec undefined for a deletion */
   rightsOf?(name: string, spec: Spec | undefined): RequiredRights;
-  /** Whether an edit withdraws access or keeps a protection, and so beats concurrent ones that do not. */
-  isCautious?(spec: Spec | undefined, before: Spec | undefined): boolean;
+  /** Whether an edit withdraws access or keeps a protection, and so beats concurrent ones that do not. `protects` also beats those. */
+  isCautious?(spec: Spec | undefined, before: Spec | undefined, id: string): boolean | "protects";
   /** Runs on the node that made the edit, once it is stored. */
   afterEdit?(change: Change<Spec>, call: CallContext): unknown;
   /** Called when the edit that was in force here has lost to a concurrent one. */
@@ -155,6 +155,14 @@ export interface Behaviour<Spec, Shown = Spec> {
    * @returns a sentence that says what to do instead, if it cannot come back
    */
   restorable?(spec: Spec, backup?: PartRestoreRequest): Spec | string;
+  /** Makes the edit for an undo, a restored conflict or a review, if that takes more than storing it. It checks rights and `If-Match`. */
+  saveAgain?(name: string, spec: Spec | undefined, call: CallContext): Promise<unknown>;
+  /** What history and conflicts show and compare, if the spec has more than users have entered. */
+  present?(this: void, spec: Spec): object;
+  /** Its page in the web UI, if that is not the kind's. */
+  pageOf?(this: void, name: string): string;
+  /** Adapts the kind's entries in the list of signed records. */
+  signedRecords?(standard: SignedRecordSource): SignedRecordSource;
   /** What users call the resource, if that is not its name. */
   displayNameOf?(name: string): string;
   /** For the list of signed records: whether the feature asks `isUnderReview`, or obeys the limits of `unverified` edits. */

@@ -24,10 +24,21 @@ import {
 import { EditDocument, type Published } from "./edit-document.ts";
 import type { OwnEdit } from "./own-edits.ts";
 
-/** How far a cautious edit's version is ahead of the time. It beats ordinary edits even if their node's clock is a year fast. */
-const CAUTIOUS_LEAD_MS = 2 * 365 * DAY_MS;
+const YEAR_MS = 365 * DAY_MS;
+/**
+ * By precedence between concurrent edits. `leadMs` is added to the time, and beats a clock that is a year fast. `step` is added to
+ * the previous version, which may have had a lead itself, and beats that many edits of a lower rank.
+ */
+const RANKS = {
+  protects: { leadMs: 4 * YEAR_MS, step: 1_000_000 },
+  cautious: { leadMs: 2 * YEAR_MS, step: 1_000 },
+  usual: { leadMs: 0, step: 1 },
+  lowest: { leadMs: -Infinity, step: 1 },
+} as const;
+/** No genuine version is further ahead of the time. */
+const MAX_GENUINE_LEAD_MS = RANKS.protects.leadMs + 2 * YEAR_MS;
 /** Keeps an author from using up the versions, and allows for any clock that is merely wrong. */
-const MAX_LEAD_MS = 100 * 365 * DAY_MS;
+const MAX_LEAD_MS = 100 * YEAR_MS;
 const MAX_PUBLISHED_DELETIONS = 200;
 
 export interface EditLogOptions {
@@ -44,18 +55,19 @@ export interface EditLogOptions {
   readonly onOverruled: ((lost: Edit) => void) | undefined;
   /** Set for a kind with `Behaviour.initial`. Its deletions hide initial values, so they stay while their resource exists. */
   readonly exists: ((id: string) => boolean) | undefined;
+  /** Whether a node has yet to apply the edit. Such a deletion stays in the document. */
+  readonly isPending: (edit: Edit) => boolean;
 }
 
 /** A change of one part, before it is signed. */
-export interface Draft {
+export interface Draft extends Pick<EditText, "holders" | "repeats"> {
   readonly part: string;
   readonly content: Content | null;
   /** The part's heads when the author read it, with the winner first. */
   readonly heads: readonly Edit[];
   /** Those of them that it replaces. The others stay conflicts. */
   readonly replaces: readonly Edit[];
-  /** `cautious` beats concurrent edits, and `lowest` loses to them. */
-  readonly rank: "cautious" | "lowest" | "usual";
+  readonly rank: keyof typeof RANKS;
 }
 
 /** The edits of one kind that this node has accepted. It verifies those that arrive, and writes back those that the document lacks. */
@@ -139,7 +151,8 @@ export class EditLog implements Service {
   unverified(): readonly Edit[] {
     return this.#unverified.filter((edit) => {
       const [winner] = this.headsOf(edit);
-      if (!(this.#options.exists?.(edit.id) ?? edit.content ?? winner?.content)) return false;
+      const { exists, isPending } = this.#options;
+      if (!(exists?.(edit.id) ?? edit.content ?? winner?.content ?? isPending(edit))) return false;
       return !this.#isKnown(edit) && (winner === undefined || winnerFirst(edit, winner) < 0);
     });
   }
@@ -179,22 +192,33 @@ export class EditLog implements Service {
     return problem;
   }
 
-  /** Accepts the document's new edits that it can verify. */
+  /** Accepts the document's new edits that it can verify. It does so at once, because one may only be safe together with another. */
   async adopt(): Promise<void> {
+    const valid: Edit[] = [];
     const unverified: Edit[] = [];
     const arrived = this.#newAmong([...this.#unsettled].flatMap((id) => this.#publishedOf(id)));
-    for (const edits of Map.groupBy(arrived, ({ id }) => id).values()) {
-      const valid: Edit[] = [];
-      for (const edit of edits) {
-        const isSigned = (await this.problemOf(edit)) === undefined;
-        (isSigned && edit.version <= this.#context.now() + MAX_LEAD_MS ? valid : unverified).push(edit);
-      }
-      this.#accept(valid);
-    }
+    for (const edit of arrived) ((await this.#isValid(edit)) ? valid : unverified).push(edit);
+    this.#accept(valid);
     const before = this.#unverified;
     this.#unverified = unverified;
     if (before.length !== unverified.length || before.some((edit, index) => edit !== unverified[index]))
       this.#options.onChange();
+  }
+
+  /**
+   * Accepts edits that another node has sent ahead of the document. It needs no disk, so a node with a full card still obeys a stop.
+   *
+   * @returns false if one cannot be verified; none is accepted then
+   */
+  async receive(edits: readonly Edit[]): Promise<boolean> {
+    const arrived = this.#newAmong(edits);
+    for (const edit of arrived) if (!(await this.#isValid(edit))) return false;
+    // Writing them back now would only repeat what the document is about to bring.
+    const settled = arrived.filter(({ id }) => !this.#unsettled.has(id));
+    this.#accept(arrived);
+    for (const { id } of settled) this.#unsettled.delete(id);
+    this.#saving.add().catch(() => this.#reconciler.trigger());
+    return true;
   }
 
   /**
@@ -206,7 +230,7 @@ export class EditLog implements Service {
     resource: Pick<Edit, "id" | "name">,
     drafts: readonly Draft[],
     call: CallContext,
-  ): Promise<void> {
+  ): Promise<Edit[]> {
     const edits = await this.signAll(resource, drafts, call);
     endDryRun(call);
     call.beginChange?.();
@@ -219,11 +243,12 @@ export class EditLog implements Service {
             (each) => isSamePart(each, edit) && (hasSeen(each, edit) || this.#unverified.includes(edit)),
           ),
       );
-    const isEssential = drafts.some(({ rank }) => rank === "cautious");
+    const isEssential = drafts.some(({ rank }) => RANKS[rank].leadMs > 0);
     await this.#document.write(edits, [...replaced, ...this.#obsolete(edits)], { isEssential });
     this.#accept(edits);
     // The reconciler tries again, and logs the error.
     await this.#saving.add().catch(() => this.#reconciler.trigger());
+    return edits;
   }
 
   /** Signs changes of one resource as the caller, without storing them. @throws MeshError PERMISSION_DENIED */
@@ -276,21 +301,21 @@ export class EditLog implements Service {
     await this.adopt();
   }
 
-  #order(id: string, { content, heads, part, rank, replaces }: Draft) {
+  #order(id: string, { content, heads, holders, part, rank, repeats, replaces }: Draft) {
     const { nodes, now, random } = this.#context;
     const nowMs = Math.floor(now());
     // Other nodes may have accepted an unverified edit. But it may be forged, and must not use up the versions.
     const claimed = this.#unverified
       .filter((edit) => isSamePart(edit, { id, part }))
-      .map(({ version }) => Math.min(version, nowMs + CAUTIOUS_LEAD_MS));
-    const earliest = { cautious: nowMs + CAUTIOUS_LEAD_MS, lowest: 1, usual: nowMs }[rank];
-    const version = Math.max(earliest, Math.max(heads[0]?.version ?? 0, ...claimed) + 1);
+      .map(({ version }) => Math.min(version, nowMs + MAX_GENUINE_LEAD_MS));
+    const { leadMs, step } = RANKS[rank];
+    const version = Math.max(nowMs + leadMs, Math.max(heads[0]?.version ?? 0, ...claimed) + step);
     // A writer's edit has seen all of that writer's earlier ones, which would end their conflicts.
     const open = heads.filter((head) => !replaces.includes(head));
     const hasOpenConflict = open.some(({ lineage }) => lineage?.writer === this.#writer);
     if (this.#writer === undefined || hasOpenConflict) this.#writer = newWriter(random, nodes.self);
     const lineage = nextLineage(replaces, { version, writer: this.#writer }, open);
-    return { part, content, version, lineage, parent: heads[0]?.digest ?? null };
+    return { part, content, version, lineage, parent: heads[0]?.digest ?? null, holders, repeats };
   }
 
   async #sign(fields: EditText, call: CallContext): Promise<Edit> {
@@ -300,6 +325,10 @@ export class EditLog implements Service {
     throw new MeshError("PERMISSION_DENIED", "You do not have the rights to sign this change", {
       manual: "concepts/signatures",
     });
+  }
+
+  async #isValid(edit: Edit): Promise<boolean> {
+    return (await this.problemOf(edit)) === undefined && edit.version <= this.#context.now() + MAX_LEAD_MS;
   }
 
   #publishedOf(id: string): Edit[] {
@@ -327,7 +356,8 @@ export class EditLog implements Service {
       .deletions()
       .filter(isAlone)
       .sort((one, other) => winnerFirst(one.edit, other.edit))
-      .slice(MAX_PUBLISHED_DELETIONS);
+      .slice(MAX_PUBLISHED_DELETIONS)
+      .filter(({ edit }) => !this.#options.isPending(edit));
   }
 
   /** Before this store, a node kept only the digests of some kinds' records. */
@@ -391,10 +421,10 @@ export class EditLog implements Service {
     const heads = this.headsOf(head);
     const ofPart = this.#publishedOf(head.id).filter((edit) => isSamePart(edit, head));
     const isThere = ofPart.some((edit) => edit.digest === head.digest && edit.signature === head.signature);
+    if (isThere || !heads.includes(head)) return false;
     // A lone deletion has nothing to hide.
-    const isNeeded =
-      head.content !== null || this.#options.exists !== undefined || ofPart.length > 0 || heads.length > 1;
-    return heads.includes(head) && isNeeded && !isThere;
+    const isLoneDeletion = head.content === null && ofPart.length === 0 && heads.length === 1;
+    return !isLoneDeletion || this.#options.exists !== undefined || this.#options.isPending(head);
   }
 }
 

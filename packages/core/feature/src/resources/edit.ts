@@ -27,6 +27,10 @@ const textSchema = z.object({
   node: nodeIdSchema,
   /** Null for a deletion. */
   content: z.record(z.string(), z.unknown()).nullable(),
+  /** For a kind that runs on nodes: the revision that each node had published. It keeps the edit from hitting a later namesake. */
+  holders: z.record(nodeIdSchema, z.string().max(64)).optional(),
+  /** For such a kind: the digest of the edit that this one only confirms. A node that has applied that edit has nothing to do. */
+  repeats: sha256Schema.optional(),
 });
 export type EditText = z.infer<typeof textSchema>;
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type CallContext, type Implementation, implement, procedure } from "@pi-controller/procedures";
 import { MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { type Edit, winnerFirst } from "./edit.ts";
+import { type Edit, MAIN, winnerFirst } from "./edit.ts";
 import { HISTORY_LENGTH } from "./own-edits.ts";
 import type { ResourceStore } from "./store.ts";
 
@@ -49,6 +49,17 @@ export async function historyOf<Spec extends object>(
   return isUnsetSetting ? [] : revisionsOf(store, await editsOf(store, name, call));
 }
 
+/** The winning edit of the main part and its ancestors, newest first. @throws MeshError NOT_FOUND */
+export async function ancestorsOf<Spec extends object>(
+  store: ResourceStore<Spec, unknown>,
+  name: string,
+  call: CallContext,
+): Promise<Edit[]> {
+  const edits = await editsOf(store, name, call);
+  const [winner] = store.log.headsOf({ id: store.idFor(name), part: MAIN });
+  return winner === undefined ? [] : ancestryOf(winner, edits);
+}
+
 /**
  * Saves an earlier revision as a new one.
  *
@@ -62,19 +73,14 @@ export async function undo<Spec extends object>(
 ): Promise<Revision<Spec>> {
   // An undo may change the name.
   const id = store.idOf(name) ?? name;
-  await store.edit(
+  await store.restore(
     name,
     async () => {
       const known = await editsOf(store, name, call);
       const edits = to === undefined ? known.filter((edit) => !isBeforeGap(edit, known)) : known;
-      const target = undoTarget(revisionsOf(store, edits), to);
+      const target = undoTarget(store, revisionsOf(store, edits), to);
       // Before its creation, it did not exist.
-      if (
-        target === undefined &&
-        to === undefined &&
-        edits.some(({ parent, revision }) => parent === null && revision === 1)
-      )
-        return undefined;
+      if (target === undefined && to === undefined && edits.some(isCreation)) return undefined;
       if (target !== undefined) return target.spec === null ? undefined : restored(store, target.spec);
       const which = to === undefined ? "The previous revision" : `Revision ${to}`;
       throw new MeshError("NOT_FOUND", `${which} is not in the history of ${store.subjectOf(name)}`);
@@ -92,12 +98,19 @@ export function restored<Spec extends object>(store: ResourceStore<Spec, unknown
   return adapted;
 }
 
-function undoTarget<Spec>(
+/** A resource that nodes held before its first edit is older than that edit. */
+function isCreation({ holders = {}, parent, revision }: Edit): boolean {
+  return parent === null && revision === 1 && Object.keys(holders).length === 0;
+}
+
+function undoTarget<Spec extends object>(
+  store: ResourceStore<Spec, unknown>,
   revisions: readonly Revision<Spec>[],
   to: string | undefined,
 ): Revision<Spec> | undefined {
   const inForce = revisions.filter(({ state }) => state !== "overruled");
-  if (to === undefined) return inForce.find(({ spec }) => !isDeepStrictEqual(spec, inForce[0]?.spec));
+  const current = store.present(inForce[0]?.spec);
+  if (to === undefined) return inForce.find(({ spec }) => !isDeepStrictEqual(store.present(spec), current));
   return [...inForce, ...revisions].find(
     ({ revision, revisionId }) => revisionId === to || String(revision) === to,
   );

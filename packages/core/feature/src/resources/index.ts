@@ -1,6 +1,8 @@
 export type { Behaviour, Change, Formerly, ResourceContext, Saved, Stored } from "./behaviour.ts";
+export type { Edit } from "./edit.ts";
 export { type Founder, firstEdit } from "./first-edit.ts";
 export { historyOf, type Revision, undo } from "./history.ts";
+export * from "./on-nodes/index.ts";
 export { EditDatabase, type OwnEdits } from "./own-edits.ts";
 export { type SecretField, secretDigestOf } from "./secret-field.ts";
 export { ResourceStore, type Update } from "./store.ts";

@@ -88,16 +88,14 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
     key: `${lost.digest} ${winner.digest}`,
     lost: sideOf(store, lost),
     current: sideOf(store, winner),
-    page: store.kind.page,
+    page: store.pageOf(store.nameOfId(winner.id)),
     // Only those who may edit a resource need to know, and a right to delete it does not show its content.
     right: firstOf(store.rightsOf(lost.content === null ? winner : lost)),
     ...(typeof adapted === "string"
       ? { remedy: adapted, restore: undefined }
       : {
           restore: (call) =>
-            store.edit(store.nameOfId(winner.id), () => spec && restored(store, spec), call, {
-              replaces: lost,
-            }),
+            store.restore(store.nameOfId(winner.id), () => spec && restored(store, spec), call, lost),
         }),
     discard: (call) => store.confirm(winner, alike(), call),
   };
@@ -110,7 +108,7 @@ function apply<Spec extends object>(store: Store<Spec>, edit: Edit, call: CallCo
     if (edit.content === null || (spec !== undefined && store.kind.nameOf(spec) === edit.name)) return spec;
     throw new MeshError("FAILED_PRECONDITION", "This change is malformed, so it can only be deleted");
   };
-  return store.edit(nameOf(store, edit), update, call);
+  return store.restore(nameOf(store, edit), update, call);
 }
 
 /** Two resources can have one name in their edits. */
@@ -120,12 +118,17 @@ function nameOf<Spec extends object>(store: Store<Spec>, edit: Edit): string {
 }
 
 function hasSameOutcome<Spec extends object>(store: Store<Spec>, one: Edit, other: Edit): boolean {
-  return isDeepStrictEqual(store.specWith(one), store.specWith(other));
+  return isDeepStrictEqual(store.present(store.specWith(one)), store.present(store.specWith(other)));
 }
 
 function sideOf<Spec extends object>(store: Store<Spec>, edit: Edit): ConflictSide {
   const { changedAt, changedBy } = edit;
-  return { description: describe(store, edit), content: store.specWith(edit) ?? null, changedAt, changedBy };
+  return {
+    description: describe(store, edit),
+    content: store.present(store.specWith(edit)),
+    changedAt,
+    changedBy,
+  };
 }
 
 function describe<Spec extends object>(store: Store<Spec>, edit: Edit): string {

@@ -1,32 +1,39 @@
 import { hash } from "node:crypto";
-import { isDeepStrictEqual } from "node:util";
 import { type CallContext, endDryRun, type Requester, requireRevision } from "@pi-controller/procedures";
 import type { ResourceKind } from "@pi-controller/procedures/resource";
-import { Emitter, SerialQueue, type Unsubscribe } from "@pi-controller/runtime";
-import { type Access, fieldError, MeshError } from "@pi-controller/schema";
+import { Emitter, type Unsubscribe } from "@pi-controller/runtime";
+import { type Access, MeshError } from "@pi-controller/schema";
 import type { RequiredRights } from "../signatures.ts";
 import { refusalOf } from "../signing.ts";
 import type { Behaviour, ResourceContext, Stored } from "./behaviour.ts";
+import { type DraftOptions, draftsFor } from "./drafts.ts";
 import { type Edit, type EditRecord, MAIN, winnerFirst } from "./edit.ts";
-import { type Draft, EditLog } from "./edit-log.ts";
+import { EditLog } from "./edit-log.ts";
+import { EditQueue } from "./edit-queue.ts";
 import { firstFree, NameIndex } from "./name-index.ts";
+import { withIds, withNames } from "./references.ts";
 import { SecretField } from "./secret-field.ts";
 import { type Contents, SpecFormat, winningContents } from "./spec-format.ts";
 
 /** Computes the next spec from the present one. Undefined stands for a resource that does not exist. */
 export type Update<Spec> = (before: Spec | undefined) => Spec | undefined | Promise<Spec | undefined>;
 
-export interface EditOptions {
-  /** A head that the edit replaces even if its content stays the same. */
-  readonly replaces?: Edit;
-  /** Parts without an edit that are signed even if they stay as `Behaviour.initial` has them. */
-  readonly confirms?: readonly string[];
+export interface EditOptions extends DraftOptions {
   /** Gets the spec that the kind's checks have made of the update, also in a dry run. */
   readonly onChecked?: (spec: object | undefined) => void;
 }
 
+type Holders = NonNullable<Edit["holders"]>;
+
+type Checks<Spec> = Pick<Behaviour<Spec>, "check" | "checkDeletion">;
+
+/** What the store asks `OnNodes`. */
+interface Runners {
+  holdersOf(id: string): Holders;
+  isPending(edit: Edit): boolean;
+}
+
 const UNEDITED = { revision: 0, changedAt: "1970-01-01T00:00:00Z", changedBy: "", version: 0, signature: "" };
-const MAX_WAITING_EDITS = 256;
 
 /** The resources of one kind. Pass it to `withResources`, which starts it, and adds its procedures, conflicts and backup part. */
 export class ResourceStore<Spec extends object, Shown = Spec> {
@@ -43,11 +50,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   /** The names that deleted resources had last. */
   readonly #deletedNames = new NameIndex();
   readonly #referrers: ((id: string) => readonly string[])[] = [];
-  readonly #changed: Emitter<void>;
-  readonly #edits = new SerialQueue({
-    maxWaiting: MAX_WAITING_EDITS,
-    refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes are waiting"),
-  });
+  readonly #changed: Emitter<string | undefined>;
+  readonly #edits = new EditQueue();
+  #runners: Runners | undefined;
 
   constructor(
     context: ResourceContext,
@@ -70,6 +75,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       onChange: (id) => this.#update(id),
       onOverruled: behaviour.onOverruled,
       exists: behaviour.initial && ((id) => behaviour.initial?.(id) !== undefined),
+      isPending: (edit) => this.#runners?.isPending(edit) ?? false,
     });
     this.secret = behaviour.secret && new SecretField(this, behaviour.secret);
     for (const { field, to } of behaviour.references ?? []) {
@@ -111,8 +117,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     for (const name of names) requireRevision(this.revisionOf(name), capitalized(this.subjectOf(name)), call);
   }
 
-  /** Calls back when a resource, its conflicts or its unverified edits have changed. */
-  observe(listener: () => void): Unsubscribe {
+  /** Calls back with its id when a resource or its conflicts have changed, and without one for the unverified edits. */
+  observe(listener: (id: string | undefined) => void): Unsubscribe {
     return this.#changed.on(listener);
   }
 
@@ -134,28 +140,44 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
    *
    * @throws MeshError PERMISSION_DENIED; FAILED_PRECONDITION for a stale revision; RESOURCE_EXHAUSTED at the limit, or if the disk is full
    */
-  edit(name: string, update: Update<Spec>, call: CallContext, options: EditOptions = {}): Promise<void> {
-    return this.#edits.run(async () => {
-      await this.log.adopt();
-      this.requireRevisions([name], call);
-      const id = options.replaces?.id ?? this.idOf(name) ?? this.#unusedId(name);
-      // Read together, so that an edit which arrives during the checks becomes a conflict instead of being replaced.
-      const [parts, stored] = [this.log.partsOf(id), this.find(this.nameOfId(id))];
-      const before = stored?.id === id ? stored.spec : undefined;
-      const wanted = (await update(before)) ?? this.behaviour.initial?.(id);
-      const checked = await this.#checked({ id, name, before }, wanted, call);
-      const after = checked && (this.secret?.seal(id, before, checked) ?? checked);
-      options.onChecked?.(after);
-      const drafts = await this.#draftsFor({ id, parts }, { before, after }, options);
-      const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
-      const commit = () => this.log.commit(resource, drafts, call);
-      if (drafts.length === 0) endDryRun(call);
-      else await (this.secret?.save(after, call, commit) ?? commit());
-      call.tell?.({ revision: this.revisionOf(resource.name) });
-      const revision = this.latestOf(id)?.revision ?? 0;
-      if (drafts.length > 0)
-        await this.behaviour.afterEdit?.({ name: resource.name, revision, before, after }, call);
-    });
+  async edit(
+    name: string,
+    update: Update<Spec>,
+    call: CallContext,
+    options: EditOptions = {},
+  ): Promise<void> {
+    await this.#edits.alone(() => this.#edit(name, update, call, options, this.behaviour));
+  }
+
+  /** Runs the checks of `edit`, and changes nothing. @returns the spec to `put`, and the revision that it builds on */
+  async check(name: string, update: Update<Spec>, call: CallContext) {
+    await this.log.adopt();
+    this.requireRevisions([name], call);
+    const [id, revision, before] = [this.idFor(name), this.revisionOf(name), this.find(name)?.spec];
+    const wanted = (await update(before)) ?? this.behaviour.initial?.(id);
+    return { revision, spec: await this.#checked({ id, name, before }, wanted, call, this.behaviour) };
+  }
+
+  /**
+   * Stores a spec that has passed its kind's checks, even if it changes nothing. Concurrent calls share their writes.
+   *
+   * @param holders see `Edit.holders`
+   * @returns at least one edit
+   * @throws MeshError as `edit`
+   */
+  put(name: string, spec: Spec | undefined, call: CallContext, holders: Holders): Promise<Edit[]> {
+    return this.#edits.beside(name, () =>
+      this.#edit(name, () => spec, call, { holders, isRenewed: true }, {}),
+    );
+  }
+
+  /** Like `edit`, for a spec from the history, a conflict or a review. See `Behaviour.saveAgain`. */
+  async restore(name: string, update: Update<Spec>, call: CallContext, lost?: Edit): Promise<void> {
+    if (this.behaviour.saveAgain === undefined)
+      return this.edit(name, update, call, lost && { replaces: lost });
+    await this.behaviour.saveAgain(name, await update(this.find(name)?.spec), call);
+    const [winner, ...losers] = lost ? this.log.headsOf(lost) : [];
+    if (winner && lost && losers.includes(lost)) await this.confirm(winner, [lost], call);
   }
 
   /**
@@ -165,7 +187,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
    */
   async prepare(spec: Spec, call: CallContext): Promise<EditRecord> {
     const name = this.kind.nameOf(spec);
-    const id = this.idOf(name) ?? this.#unusedId(name);
+    const id = this.idFor(name);
     const heads = this.log.headsOf({ id, part: MAIN });
     const content = this.#format.split(this.#withIds(spec)).get(MAIN) ?? null;
     const draft = { part: MAIN, content, heads, replaces: heads.slice(0, 1), rank: "usual" } as const;
@@ -175,8 +197,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** Signs an accepted edit's content again, which replaces these heads. The kind's checks do not run, as nothing changes. */
   confirm(edit: Edit, replaces: readonly Edit[], call: CallContext): Promise<void> {
-    return this.#edits.run(async () => {
-      const { id, name, part } = edit;
+    return this.#edits.alone(async () => {
+      const { holders, id, name, part } = edit;
       const stored = part === MAIN ? this.#byId.get(id) : undefined;
       // What `current` has taken away must not return with a new version.
       const inForce = stored && this.behaviour.current?.(stored);
@@ -185,9 +207,10 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       if (heads[0] !== edit)
         throw new MeshError("FAILED_PRECONDITION", `${capitalized(this.subjectOf(name))} has changed`);
       for (const each of [edit, ...replaces]) demandAll(call.requester, this.rightsOf(each));
+      const repeats = holders && content === edit.content ? (edit.repeats ?? edit.digest) : undefined;
       await this.log.commit(
         { id, name },
-        [{ part, content, heads, replaces: [edit, ...replaces], rank: "lowest" }],
+        [{ holders, repeats, part, content, heads, replaces: [edit, ...replaces], rank: "lowest" }],
         call,
       );
     });
@@ -250,6 +273,11 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     return this.#names.idOf(name) ?? deletions.sort(winnerFirst)[0]?.id;
   }
 
+  /** The id that an edit of this name would have. */
+  idFor(name: string): string {
+    return this.idOf(name) ?? firstFree(name, (id) => this.log.headsOf({ id, part: MAIN }).length > 0);
+  }
+
   /** The name under which `find` has it, or that it had when it was deleted. */
   nameOfId(id: string): string {
     return this.#names.nameOf(id) ?? this.log.headsOf({ id, part: MAIN })[0]?.name ?? id;
@@ -257,6 +285,19 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   addReferrer(users: (id: string) => readonly string[]): void {
     this.#referrers.push(users);
+  }
+
+  runOnNodes(runners: Runners): void {
+    this.#runners = runners;
+  }
+
+  /** See `Behaviour.present`. */
+  present(spec: Spec | null | undefined): object | null {
+    return spec ? (this.behaviour.present?.(spec) ?? spec) : null;
+  }
+
+  pageOf(name: string): string {
+    return this.behaviour.pageOf?.(name) ?? this.kind.page;
   }
 
   /** A phrase for the middle of a sentence, such as "the view hall". */
@@ -272,7 +313,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   specOf(id: string, contents: Contents): Spec | undefined {
     const spec = this.#format.join(this.#overInitial(id, contents));
-    return spec && this.#withNames(spec);
+    return spec && withNames(spec, this.behaviour.references);
   }
 
   /** The spec that the resource would have if this edit won. */
@@ -302,10 +343,50 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     return [...("anyOf" in own ? [accessTo(name)] : own), ...otherNames.map(accessTo)];
   }
 
+  async #edit(
+    name: string,
+    update: Update<Spec>,
+    call: CallContext,
+    options: EditOptions,
+    checks: Checks<Spec>,
+  ): Promise<Edit[]> {
+    await this.log.adopt();
+    this.requireRevisions([name], call);
+    const id = options.replaces?.id ?? this.idFor(name);
+    // Read together, so that an edit which arrives during the checks becomes a conflict instead of being replaced.
+    const [parts, stored] = [this.log.partsOf(id), this.find(this.nameOfId(id))];
+    const before = stored?.id === id ? stored.spec : undefined;
+    const requested = (await update(before)) ?? this.behaviour.initial?.(id);
+    const checked = await this.#checked({ id, name, before }, requested, call, checks);
+    const after = checked && (this.secret?.seal(id, before, checked) ?? checked);
+    options.onChecked?.(after);
+    const current = this.#overInitial(id, winningContents(parts));
+    const wanted: Contents = after ? this.#format.split(this.#withIds(after), current.get(MAIN)) : new Map();
+    const holders = options.holders ?? this.#runners?.holdersOf(id);
+    const drafts = await draftsFor(
+      this,
+      { id, parts, before, after, current, wanted },
+      { ...options, holders },
+    );
+    const resource = { id, name: after === undefined ? name : this.kind.nameOf(after) };
+    let edits: Edit[] = [];
+    const commit = async (): Promise<void> => {
+      edits = await this.log.commit(resource, drafts, call);
+    };
+    if (drafts.length === 0) endDryRun(call);
+    else await (this.secret?.save(after, call, commit) ?? commit());
+    call.tell?.({ revision: this.revisionOf(resource.name) });
+    const revision = this.latestOf(id)?.revision ?? 0;
+    if (drafts.length > 0)
+      await this.behaviour.afterEdit?.({ name: resource.name, revision, before, after }, call);
+    return edits;
+  }
+
   async #checked(
     { before, id, name }: { readonly before: Spec | undefined; readonly id: string; readonly name: string },
     wanted: Spec | undefined,
     call: CallContext,
+    checks: Checks<Spec>,
   ): Promise<Spec | undefined> {
     const { limit, nameOf, noun } = this.kind;
     const content =
@@ -322,62 +403,15 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
           "FAILED_PRECONDITION",
           `${capitalized(this.subjectOf(name))} is in use. First remove ${users.join(", ")}`,
         );
-      await this.behaviour.checkDeletion?.(before, call);
+      await checks.checkDeletion?.(before, call);
       return undefined;
     }
-    const spec = (await this.behaviour.check?.(wanted, before, call)) ?? wanted;
+    const spec = (await checks.check?.(wanted, before, call)) ?? wanted;
     if ((this.#names.idOf(nameOf(spec)) ?? id) !== id)
       throw new MeshError("ALREADY_EXISTS", `${capitalized(this.subjectOf(nameOf(spec)))} already exists`);
     if (before === undefined && this.#byId.size >= limit && this.all().length >= limit)
       throw new MeshError("RESOURCE_EXHAUSTED", `There can be at most ${limit} ${noun}s`);
     return spec;
-  }
-
-  /** One for each part that changes, or that new nodes would refuse as it is. */
-  async #draftsFor(
-    { id, parts }: { readonly id: string; readonly parts: ReadonlyMap<string, readonly Edit[]> },
-    { after, before }: { readonly before: Spec | undefined; readonly after: Spec | undefined },
-    { confirms = [], replaces: resolved }: EditOptions,
-  ): Promise<Draft[]> {
-    const current = this.#overInitial(id, winningContents(parts));
-    // Other nodes may have accepted an edit that this one cannot verify, so deleting that needs a signature too.
-    const contested = this.log.unverified().flatMap((edit) => (edit.id === id ? [edit.part] : []));
-    const wanted: Contents =
-      after === undefined ? new Map() : this.#format.split(this.#withIds(after), current.get(MAIN));
-    const rank = this.behaviour.isCautious?.(after, before) === true ? "cautious" : "usual";
-    const drafts: Draft[] = [];
-    for (const part of new Set([
-      ...current.keys(),
-      ...wanted.keys(),
-      ...confirms,
-      ...(after ? [] : contested),
-    ])) {
-      const heads = parts.get(part) ?? [];
-      const [winner] = heads;
-      const content = wanted.get(part) ?? null;
-      const isSettled = (head: Edit) =>
-        [content, winner?.content].some((each) => isDeepStrictEqual(head.content, each));
-      const isKept =
-        isDeepStrictEqual(content, current.get(part) ?? null) &&
-        (part !== MAIN || isDeepStrictEqual(before, this.specOf(id, current))) &&
-        resolved?.part !== part &&
-        // A forged edit must not get an initial value signed.
-        !(this.behaviour.initial && !winner ? confirms : contested).includes(part) &&
-        (!winner?.content || (await this.log.problemOf(winner)) === undefined);
-      if (!isKept)
-        drafts.push({
-          part,
-          content,
-          heads,
-          rank,
-          replaces: heads.filter((head) => head === resolved || isSettled(head)),
-        });
-    }
-    return drafts;
-  }
-
-  #unusedId(name: string): string {
-    return firstFree(name, (id) => this.log.headsOf({ id, part: MAIN }).length > 0);
   }
 
   #update(id: string | undefined): void {
@@ -389,7 +423,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       this.#names.set(id, resource?.name);
       this.#deletedNames.set(id, main?.content === null ? main.name : undefined);
     }
-    this.#changed.emit();
+    this.#changed.emit(id);
   }
 
   #overInitial(id: string, contents: Contents): Contents {
@@ -437,30 +471,14 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   }
 
   #inForce(resource: Stored<Spec>): Stored<Spec> {
-    return { ...resource, spec: this.#withNames(this.behaviour.current?.(resource) ?? resource.spec) };
+    return {
+      ...resource,
+      spec: withNames(this.behaviour.current?.(resource) ?? resource.spec, this.behaviour.references),
+    };
   }
 
-  #withNames(spec: Spec): Spec {
-    return (this.behaviour.references ?? []).reduce((named, { field, to }) => {
-      const id: unknown = Reflect.get(spec, field);
-      return typeof id === "string" ? { ...named, [field]: to.nameOfId(id) } : named;
-    }, spec);
-  }
-
-  /** @throws MeshError INVALID_ARGUMENT naming the field */
   #withIds(spec: Spec): Spec {
-    return (this.behaviour.references ?? []).reduce((stored, { field, to }) => {
-      const name: unknown = Reflect.get(spec, field);
-      if (typeof name !== "string") return stored;
-      const target = to.find(name);
-      if (target !== undefined) return { ...stored, [field]: target.id };
-      throw fieldError(
-        `Invalid ${this.kind.noun}: ${field}`,
-        field,
-        `there is no ${to.kind.noun} named ${name}`,
-        "UNKNOWN_NAME",
-      );
-    }, spec);
+    return withIds(spec, this.kind.noun, this.behaviour.references);
   }
 }
 

@@ -5,7 +5,7 @@ import type { Feature } from "../index.ts";
 import { backupOf } from "./backup-part.ts";
 import { deletionsOf } from "./deletions.ts";
 import { fileImplementations } from "./file-items.ts";
-import { historyOf, historyProcedure, undo } from "./history.ts";
+import { historyOf, historyProcedure, type Revision, undo } from "./history.ts";
 import { confirmed } from "./password.ts";
 import { conflictsOf, signedRecordsOf } from "./review.ts";
 import { ResourceStore } from "./store.ts";
@@ -39,7 +39,10 @@ export function withResources<Own extends object>(
     services: [...stores.flatMap(({ secret }) => secret?.secrets ?? []), ...(own.services ?? [])],
     backupParts: [...backups.map(({ part }) => part as BackupPart), ...(own.backupParts ?? [])],
     signedRecords: [
-      ...stores.map((store) => ({ kind: store.recordKind, list: () => signedRecordsOf(store) })),
+      ...stores.map((store) => {
+        const standard = { kind: store.recordKind, list: () => signedRecordsOf(store) };
+        return store.behaviour.signedRecords?.(standard) ?? standard;
+      }),
       ...(own.signedRecords ?? []),
     ],
     conflicts: async () => [...stores.flatMap(conflictsOf), ...((await own.conflicts?.()) ?? [])],
@@ -58,6 +61,7 @@ function asAnyStore(store: object): AnyStore {
 
 function standardProcedures(store: AnyStore): Implementation[] {
   const { nameOf, procedures } = store.kind;
+  const presented = (revision: Revision<object>) => ({ ...revision, spec: store.present(revision.spec) });
   const handlers: Record<
     ResourceVerb,
     (input: Record<string, unknown>, call: CallContext) => Promise<unknown>
@@ -73,10 +77,12 @@ function standardProcedures(store: AnyStore): Implementation[] {
       return store.answer(nameOf(spec), call);
     },
     delete: (key, call) => store.delete(nameOf(key), call),
-    history: async (key, call) => ({ items: await historyOf(store, nameOf(key), call) }),
+    history: async (key, call) => ({ items: (await historyOf(store, nameOf(key), call)).map(presented) }),
     async undo(input, call) {
       await confirmed(store, input, call);
-      return undo(store, { name: nameOf(input), to: input["to"] as string | undefined }, call);
+      return presented(
+        await undo(store, { name: nameOf(input), to: input["to"] as string | undefined }, call),
+      );
     },
   };
   return Object.entries(procedures).map(([verb, definition]) => {

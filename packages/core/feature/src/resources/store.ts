@@ -363,7 +363,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     const current = this.#overInitial(id, winningContents(parts));
     const wanted: Contents = after ? this.#format.split(this.#withIds(after), current.get(MAIN)) : new Map();
     const holders = options.holders ?? this.#runners?.holdersOf(id);
-    const drafts = await draftsFor(
+    const drafts = await draftsFor<Spec>(
       this,
       { id, parts, before, after, current, wanted },
       { ...options, holders },

@@ -8,9 +8,6 @@ const UNREAD: Readonly<Record<string, RegExp>> = {
   "It measures the machine or the network":
     /\/(metrics|time|wear|doctor)$|^\/(topology|ring)\b|^\/nodes\/.+\/history/,
   "A backup holds only daily history, which the test reads itself": /^\/devices\/.+\/history/,
-  "It repeats what each kind's own routes show": /^\/file-items\//,
-  "A backup holds only the present revision of a setting":
-    /^\/(mesh|backup-schedule|log-forwarding|updates|debian-updates|power|packages)\b.*\/history$|\/backup-policy\/history$/,
   "It describes the release": /^\/(inventory|openapi\.json|protos|sensors\/chips)/,
   "It is a step of a login or an enrolment": /^\/(oidc|enrolment|terminal-logins)\//,
   "It is about the recovery itself": /^\/(restore|replacements|old-cards|keys\/replacement)\b|\/file$/,
@@ -56,7 +53,7 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A replacement keeps its own record": /^\/signatures \.items\[Saved settings of the revoked node /,
   "Nothing is left to delete": /^\/signatures \.items\[(Deletion|Revocation) of /,
   "The founding of a restored mesh sets these, and their own routes show them":
-    /^\/signatures \.items\[(Backup schedule|Time zone|Pin safety policy|Change of displayName of the node pi-a)|^\/pin-policy\/history /,
+    /^\/signatures \.items\[(Time zone|Pin safety policy|Change of displayName of the node pi-a)|^\/(pin-policy\/history|file-items\/pin-policy|mesh\/time-zone\/history) /,
 };
 
 export function isRead(route: string): boolean {

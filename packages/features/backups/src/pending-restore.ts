@@ -9,7 +9,6 @@ import {
 import { type Clock, errorMessage, type Logger, type Service, sleep } from "@pi-controller/runtime";
 import { MeshError, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { backupScheduleSchema } from "./contract/index.ts";
 import { meshContentSchema, type SavedParts, savedPartsSchema } from "./format/mesh-content.ts";
 import {
   confirmedKitCollection,
@@ -51,7 +50,8 @@ const pendingRestoreSchema = z.object({
   ...meshContentSchema.pick({ nodes: true, reservations: true, clusters: true }).shape,
   /** Only after new keys. A restore has them in its sealed content. */
   parts: savedPartsSchema.optional(),
-  schedule: backupScheduleSchema,
+  /** From `firstSchedule`. */
+  schedule: z.unknown(),
   /** Signed by the new mesh's authority. */
   kit: kitRecordSchema.optional(),
   confirmedKit: confirmedKitSchema.optional(),

@@ -25,7 +25,7 @@ import { emptyIfAbsent } from "./migrations/added-lists.ts";
 /** The key in collections of the mesh document that hold a single record. */
 export const MESH = "mesh";
 
-/** The schedule of a mesh that was restored from a backup. It is unsigned; see `Schedule`. */
+/** The unsigned schedule of an earlier release; see `Schedule`. */
 export const scheduleCollection = defineCollection({
   name: "backup-schedule",
   backup: { part: "backups" },

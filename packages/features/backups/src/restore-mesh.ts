@@ -35,6 +35,7 @@ import { layersOf, restoreContentFormat } from "./restoring/content.ts";
 import { preparationsFor } from "./restoring/preparations.ts";
 import { restoreToken } from "./restoring/token.ts";
 import { rootLabel } from "./root-label.ts";
+import { firstSchedule } from "./schedule.ts";
 import type { BackupsState } from "./state.ts";
 
 export interface RestoreMeshComponents {
@@ -102,7 +103,8 @@ export async function restoreMesh(
     );
     try {
       const sign = firstIntents({ ...mesh, nodeKey, nowMs });
-      const pins = preparePins(content, { node: nodeKey.node, nowMs, sign, userName });
+      const founder = { node: nodeKey.node, nowMs, sign, userName };
+      const pins = preparePins(content, founder);
       if (pins === undefined) throw badBackup("is damaged");
       const { envelope, token } = restoreToken(mesh.admin, nodeKey.node, nowMs);
       const source = { sha256: hash("sha256", request.backup), stolen: request.stolen === true };
@@ -131,7 +133,7 @@ export async function restoreMesh(
         nodes: peersOf(content),
         ...pins,
         clusters: content.clusters,
-        schedule: content.backups.schedule,
+        schedule: firstSchedule(content.backups.schedule, founder),
         ...(await restoredKit(content.backups, { key, nowMs }, mesh.authority)),
         sealedRoot: kit && (await sealRoot(roots, [key.recipient], mesh.authority)),
         source: {

@@ -2,15 +2,18 @@ import { withResources } from "@pi-controller/feature/resources";
 import { afterLoading } from "@pi-controller/feature/state";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
+import { fileProcedures } from "@pi-controller/procedures/resource-file";
 import { describe, expect, it } from "vitest";
 import { type BackupSchedule, backupSchedule, scheduleBackups } from "./contract/index.ts";
 import { manifest } from "./manifest.ts";
 import { MESH, scheduleCollection } from "./records.ts";
-import { Schedule } from "./schedule.ts";
+import { firstSchedule, Schedule } from "./schedule.ts";
 
 const DAILY = { everyHours: 24, keep: 14 };
 const HOURLY = { everyHours: 1, keep: 48 };
 const NEVER = { everyHours: null, keep: 2 };
+
+const sign = (digest: string) => `ada/${digest}`;
 
 async function start() {
   let synced = new Promise<void>(() => {});
@@ -34,6 +37,11 @@ async function start() {
     scheduleAt,
     set: async (at: string, wanted: BackupSchedule, user = "ada") => {
       await mesh.call(scheduleBackups, wanted, { at, user });
+      await settle();
+    },
+    restore: async (saved: BackupSchedule) => {
+      const founder = { node: mesh.node("a").id, nowMs: mesh.clock.now(), userName: "ada", sign };
+      await mesh.run(scheduleAt("a").restore(firstSchedule(saved, founder)));
       await settle();
     },
     join: async (name: string) => {
@@ -69,20 +77,27 @@ describe("the backup schedule", () => {
     expect(scheduleAt("a").current()).toEqual(DAILY);
   });
 
-  it("of a restored mesh survives a restart, and reaches a node that joins", async () => {
-    const { join, mesh, scheduleAt } = await start();
-    await mesh.run(scheduleAt("a").restore(NEVER));
-    await mesh.restart("a");
+  it("of a restored mesh is an edit, which reaches a node that joins", async () => {
+    const { join, restore, scheduleAt } = await start();
+    await restore(NEVER);
     await join("c");
-    expect([scheduleAt("a").current(), scheduleAt("c").current()]).toEqual([NEVER, NEVER]);
+    expect(scheduleAt("c").store.find()?.spec).toEqual(NEVER);
   });
 
-  it("of a restored mesh ends with the first edit", async () => {
-    const { mesh, scheduleAt, set } = await start();
-    await mesh.run(scheduleAt("a").restore(HOURLY));
+  it("of a restored mesh does not replace a user's edit", async () => {
+    const { restore, scheduleAt, set } = await start();
     await set("a", NEVER);
-    await mesh.run(scheduleAt("a").restore(HOURLY));
+    await restore(HOURLY);
     expect([scheduleAt("a").current(), scheduleAt("b").current()]).toEqual([NEVER, NEVER]);
+  });
+
+  it("that an earlier release stored without a signature is followed by a new node, and exported", async () => {
+    const { join, mesh, scheduleAt } = await start();
+    await mesh.run(mesh.node("a").documents.mesh.collection(scheduleCollection).put(MESH, NEVER));
+    await join("c");
+    expect(scheduleAt("c").current()).toEqual(NEVER);
+    const { items } = await mesh.call(fileProcedures(backupSchedule).list, {}, { at: "c" });
+    expect(items).toMatchObject([{ item: NEVER }]);
   });
 
   it("keeps as many backups on a node that cannot verify it", async () => {

@@ -1,6 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Collection, Documents } from "@pi-controller/document";
-import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
+import {
+  type Founder,
+  firstEdit,
+  type ResourceContext,
+  ResourceStore,
+} from "@pi-controller/feature/resources";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import type { Service } from "@pi-controller/runtime";
 import * as z from "zod";
@@ -13,13 +18,18 @@ const defaultSchedule: BackupSchedule = { everyHours: 24, keep: 14 };
 
 export const scheduleFormat = stateMap(z.object({ schedule: backupScheduleSchema }));
 
+/** Signs the schedule of a backup for the mesh that is being founded from it. @returns null for the default, which needs no edit */
+export function firstSchedule(schedule: BackupSchedule, founder: Founder): object | null {
+  return isDeepStrictEqual(schedule, defaultSchedule) ? null : firstEdit(backupSchedule, schedule, founder);
+}
+
 export interface ScheduleComponents extends ResourceContext {
   readonly meshSync: Pick<Documents, "synced" | "wasLost">;
   readonly state: BackupsState;
 }
 
 /**
- * When the mesh is backed up. A restore writes the schedule before any user can sign it. So until the first edit, each node
+ * When the mesh is backed up. Earlier releases may have stored the schedule without a signature. So until the first edit, each node
  * follows the unsigned one that it has found at its first start. Whatever else it cannot verify can only add backups.
  */
 export class Schedule implements Service {
@@ -37,6 +47,7 @@ export class Schedule implements Service {
       current: ({ spec }) => this.#withUnsigned(spec),
       isCautious: (schedule = defaultSchedule, before = this.current()) =>
         !isDeepStrictEqual(schedule, before) && isDeepStrictEqual(safestOf(schedule, before), schedule),
+      fallback: () => (isDeepStrictEqual(this.current(), defaultSchedule) ? undefined : this.current()),
       afterEdit: () => this.#unsigned.delete(MESH),
       describe: ({ everyHours, keep }) =>
         `Backup schedule (${everyHours === null ? "off" : `every ${everyHours} h`}, keep ${keep})`,
@@ -66,12 +77,9 @@ export class Schedule implements Service {
     return safestOf(this.#withUnsigned(chosen), ...this.store.unverified().map(({ spec }) => spec));
   }
 
-  /** Adopts the schedule from a backup, unless a user has set one since. */
-  async restore(schedule: BackupSchedule): Promise<void> {
-    await this.file.load();
-    if (this.#wasEdited()) return;
-    await this.#unsigned.put(MESH, schedule);
-    await this.#adoptUnsigned();
+  /** Publishes what `firstSchedule` has signed, unless a user has set a schedule since. */
+  restore(edit: unknown): Promise<void> {
+    return this.store.log.publish(edit);
   }
 
   #withUnsigned(schedule: BackupSchedule): BackupSchedule {

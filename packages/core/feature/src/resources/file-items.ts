@@ -52,8 +52,9 @@ export function fileImplementations(store: Store): Implementation[] {
 async function listItems(store: Store, requester: Requester) {
   const { behaviour, kind } = store;
   const all = behaviour.file?.names?.().flatMap((name) => store.find(name) ?? []) ?? store.all();
-  const fallback = all.length === 0 && isPublic(kind) ? behaviour.fallback?.() : undefined;
-  if (fallback !== undefined) return [{ item: itemOf(store, fallback), revision: store.revisionOf() }];
+  const fallback = all.length === 0 ? behaviour.fallback?.() : undefined;
+  if (fallback !== undefined && (isPublic(kind) || mayGet(kind, fallback, requester)))
+    return [{ item: itemOf(store, fallback), revision: store.revisionOf() }];
   const isVisible = await Promise.all(all.map((resource) => maySee(store, resource, requester)));
   return all
     .filter((_, index) => isVisible[index])

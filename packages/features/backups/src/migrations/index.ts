@@ -1,6 +1,6 @@
 import type { ImportContext, MigrationContext } from "@pi-controller/feature/migration";
 import { importOwnCopy } from "@pi-controller/feature/resources/migrations";
-import { stateMap } from "@pi-controller/feature/state";
+import { stateMap, stateValue } from "@pi-controller/feature/state";
 import * as z from "zod";
 import type { manifest } from "../manifest.ts";
 import { formerSchedule } from "./schedule.ts";
@@ -15,4 +15,7 @@ export async function migrate(context: ImportContext & MigrationContext<typeof m
   const file = state.open("schedule", stateMap(z.unknown()));
   await file.load();
   await importOwnCopy(ownEdits, "backup-schedule", formerSchedule, file.values());
+  // A restore that the upgrade has interrupted.
+  const restore = await state.open("restored", stateValue(z.looseObject({ schedule: z.unknown() }))).read();
+  if (restore !== undefined) await file.set("mesh", { schedule: restore.schedule });
 }

@@ -12,6 +12,7 @@ import { signed } from "../kit/records.ts";
 import { moveFormat, pendingRestoreFormat } from "../pending-restore.ts";
 import { MAX_FORMER_NODES } from "../records.ts";
 import { rootLabel } from "../root-label.ts";
+import { firstSchedule } from "../schedule.ts";
 import { itemId, reservationName, type Snapshot, staysBehind } from "./plan.ts";
 import { progressFormat, withSteps } from "./progress.ts";
 import type { NextMesh } from "./succession.ts";
@@ -118,7 +119,8 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
     sign: (bytes) => nodeKey.sign(bytes),
   });
   const sign = firstIntents({ ...mesh, nodeKey, nowMs });
-  const pins = next.preparePins(content, { node: nodeKey.node, nowMs, sign, userName: admin.name });
+  const founder = { node: nodeKey.node, nowMs, sign, userName: admin.name };
+  const pins = next.preparePins(content, founder);
   if (pins === undefined) throw new MeshError("DATA_LOSS", "A reservation or quota of this mesh is invalid");
   const { settings, ...parts } = wholeParts(
     { ...content.parts, nodes: content.nodes, settings: pins.settings },
@@ -138,7 +140,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
     settings: settings === undefined ? [] : pins.settings,
     clusters: content.clusters,
     parts,
-    schedule,
+    schedule: firstSchedule(schedule, founder),
     // The former kit may be stolen, so backups use this one at once. It gets the authority when it is confirmed.
     kit: signed("backup kit", kit, mesh.authority),
     pendingKit: pendingKit({ kit, replaces: null, isExtraRecipient: false }, key, mesh.authority),

@@ -48,6 +48,8 @@ export interface BackupPart<Saved = unknown> {
    * @returns a message for each object that could not be restored; the node then stays listed as lost
    */
   replaceNode?(lost: SavedNode): Promise<readonly string[]>;
+  /** How many objects `restore` has kept for a lost node. */
+  countKeptFor?(lost: SavedNode): number;
   /** Discards what `restore` has kept for a lost node that will not be replaced. */
   forgetNode?(lost: SavedNode): Promise<void>;
   /** Lists how the running mesh differs from the backup, so that a user can restore some or all of it. Changes nothing. */

@@ -4,6 +4,7 @@ import { devicesCollection, valuesCollection } from "./records.ts";
 import {
   type BackupComponents,
   isOnNewCard,
+  lostDevicesCollection,
   type SavedDevice,
   type StartingOutput,
   savedDeviceSchema,
@@ -34,6 +35,11 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
     ],
     restore: async (saved) => (await restoring()).keepAsLost(components, saved),
     replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
+    countKeptFor: (lost) =>
+      components.documents.mesh
+        .collection(lostDevicesCollection)
+        .all()
+        .filter(({ node }) => node === lost.id).length,
     forgetNode: async (lost) => (await restoring()).forgetLost(components, lost.id),
     compare: async (saved, request) => (await restoring()).compareDevices(components, saved, request),
     summarize(saved, name) {

@@ -126,6 +126,39 @@ it("does not move a device that has a command", async () => {
   ]);
 });
 
+/** Plans to restore switches by name and pin on a node that has the device `fan` on GPIO17. This mesh has no pins to apply that. */
+async function planBesideFan(gpios: Record<string, number>) {
+  const home = await DeviceMesh.start({}, { nodes: 2 });
+  const fan = recordOf({ kind: "switch", gpio: 17 }, { name: "fan", resource: "GPIO17" });
+  await home.mesh.run(home.mesh.node("b").documents.own.collection(devicesCollection).put("fan", fan));
+  await home.run(1_000);
+  const saved = Object.entries(gpios).map(
+    ([name, gpio]): SavedDevice => ({ ...lamp, name, settings: { kind: "switch", gpio } }),
+  );
+  const { differences } = await partOf(home).compare(saved, {
+    successorOf: () => home.id("b"),
+  } as unknown as Request);
+  return differences.map((each) => ("problem" in each ? each.problem : "possible"));
+}
+
+it("says in the plan which pins the new node uses, now or after earlier steps", async () => {
+  expect(await planBesideFan({ heater: 17, lamp: 18, pump: 18 })).toEqual([
+    "On b, GPIO17 is used by the device fan. Move or delete that device first",
+    "possible",
+    "On b, GPIO18 is used by the device lamp. Move or delete that device first",
+  ]);
+});
+
+it("sees no clash with a pin that the restore frees", async () => {
+  expect(await planBesideFan({ fan: 18, lamp: 17 })).toEqual(["possible", "possible"]);
+});
+
+it("counts the devices that wait for a lost node", async () => {
+  const part = partOf(await DeviceMesh.start());
+  await part.restore([lamp, { ...lamp, name: "fan", node: "node-id-dead" }]);
+  expect(part.countKeptFor({ id: "node-id-dead" } as Parameters<Part["countKeptFor"]>[0])).toBe(1);
+});
+
 it("summarizes a saved device", async () => {
   const part = partOf(await DeviceMesh.start());
   expect([part.summarize([lamp], "lamp"), part.summarize([lamp], "pump")]).toEqual([

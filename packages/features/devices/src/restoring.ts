@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type DeviceState, regulatedBy } from "@pi-controller/device-model";
 import { totalChannelOf } from "@pi-controller/device-model/totals";
-import { defineCollection } from "@pi-controller/document";
 import {
   type Difference,
   describeChanges,
@@ -18,18 +17,13 @@ import { type DeviceSettings, isOutput, updateDevice } from "./contract/index.ts
 import { inOrderOfCreation } from "./creation-order.ts";
 import { isSetByRule } from "./kinds/carried-wishes.ts";
 import { ownCountOf } from "./kinds/counter.ts";
+import type { DevicePlan } from "./kinds/kind.ts";
+import { checkWiring, planDevice } from "./local/plan.ts";
 import { createAtOwner, updateAtOwner } from "./owner-procedures.ts";
 import type { Arrival, DeviceRecord, StoredProtection } from "./records.ts";
 import { savedBlocksOn } from "./saved-blocks.ts";
-import { type BackupComponents, type SavedDevice, savedDeviceSchema } from "./saved-device.ts";
+import { type BackupComponents, lostDevicesCollection, type SavedDevice } from "./saved-device.ts";
 import { UNKNOWN } from "./states.ts";
-
-/** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
-const lostDevicesCollection = defineCollection({
-  name: "lost-devices",
-  backup: { part: "devices" },
-  schema: savedDeviceSchema,
-});
 
 /** @returns undefined if there are none */
 export async function devicesToSave(components: BackupComponents): Promise<SavedDevice[] | undefined> {
@@ -144,22 +138,34 @@ export async function forgetLost({ documents }: BackupComponents, node: NodeId):
   });
 }
 
-export function compareDevices(
+/** The hardware that a device occupies on a node. */
+type Wired = DevicePlan & Pick<SavedDevice, "name" | "node">;
+
+export async function compareDevices(
   components: BackupComponents,
   saved: readonly SavedDevice[],
   request: PartRestoreRequest,
-): PartComparison {
-  const differences = inOrderOfCreation(saved, ({ name, settings }) => ({ ...settings, name })).flatMap(
-    (device) => differenceOf(components, device, request) ?? [],
-  );
-  return { names: saved.map(({ name }) => name), differences };
+): Promise<PartComparison> {
+  const names = saved.map(({ name }) => name);
+  const wired = components.catalog
+    .entries()
+    .filter(({ record }) => !names.includes(record.name))
+    .map(({ node, record }): Wired => ({ ...record, node }));
+  const differences: Difference[] = [];
+  for (const device of inOrderOfCreation(saved, ({ name, settings }) => ({ ...settings, name }))) {
+    const difference = await differenceOf(components, device, request, wired);
+    if (difference !== undefined) differences.push(difference);
+  }
+  return { names, differences };
 }
 
-function differenceOf(
+/** @param wired the devices that the nodes have by the time that this one is restored. It is added to them */
+async function differenceOf(
   components: BackupComponents,
   saved: SavedDevice,
   request: PartRestoreRequest,
-): Difference | undefined {
+  wired: Wired[],
+): Promise<Difference | undefined> {
   const { catalog, membership } = components;
   const { calls, context, successorOf } = request;
   const { name, node: savedNode, nodeName, settings } = saved;
@@ -170,11 +176,13 @@ function differenceOf(
     const problem = `Its node is not in the mesh. Run pictl backups replace-node ${nodeName} NEW-NODE or, if that does not know it, give a node that name. Then try again`;
     return { name, change: "Create the device", problem };
   }
+  const clash = await wire(components, saved, node, wired);
   const device = { ...settings, name, node };
   // A backup has what each node has published, so it must not get a command signed. The public procedures would sign it.
   const hasCommand = settings.command !== undefined;
   if (current === undefined || (current.record.isMissing === true && current.node === node)) {
     const change = `Create the device on ${membership.nameOf(node)}`;
+    if (clash !== undefined) return { name, change, problem: clash };
     const hasBlocks = (saved.protection?.rules.length ?? 0) > 0;
     return {
       name,
@@ -190,10 +198,36 @@ function differenceOf(
     const problem = `It has a command, so move it to ${membership.nameOf(node)} yourself, and try again`;
     return { name, change: change ?? "Move it", problem };
   }
+  if (clash !== undefined) return { name, change: change ?? "Restore its settings", problem: clash };
   const update = { ...device, replace: true };
   const apply = () =>
     hasCommand ? calls.call(updateAtOwner, update, context) : calls.call(updateDevice, update, context);
   return { name, change: change ?? "Restore its settings", apply };
+}
+
+/** Adds a device to `wired`, unless another one there has its pin or address. @returns that clash, with advice */
+async function wire(
+  { membership, sensors }: BackupComponents,
+  { name, settings }: SavedDevice,
+  node: NodeId,
+  wired: Wired[],
+): Promise<string | undefined> {
+  // Only a device without hardware, such as a thermostat, needs other devices for its plan. Its node reports any other refusal.
+  const plan = await planDevice(settings, { sensors, self: { name, node }, devices: () => [] }).catch(
+    () => undefined,
+  );
+  if (plan === undefined) return undefined;
+  try {
+    checkWiring(
+      plan,
+      wired.filter((each) => each.node === node),
+    );
+  } catch (error) {
+    if (!(error instanceof MeshError)) throw error;
+    return `On ${membership.nameOf(node)}, ${error.message}. Move or delete that device first`;
+  }
+  wired.push({ ...plan, name, node });
+  return undefined;
 }
 
 /** @throws MeshError as `devices.create` */

@@ -1,4 +1,5 @@
 import { deviceNameSchema } from "@pi-controller/device-model";
+import { defineCollection } from "@pi-controller/document";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { nodeIdSchema } from "@pi-controller/schema";
@@ -24,6 +25,13 @@ export const savedDeviceSchema = z.object({
 });
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
 
+/** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
+export const lostDevicesCollection = defineCollection({
+  name: "lost-devices",
+  backup: { part: "devices" },
+  schema: savedDeviceSchema,
+});
+
 export const startingOutputSchema = z.object({
   name: deviceNameSchema,
   node: nodeIdSchema,
@@ -34,7 +42,7 @@ export type StartingOutput = z.infer<typeof startingOutputSchema>;
 
 export interface BackupComponents
   extends Pick<DevicesContext, "documents" | "membership" | "network" | "newId" | "now">,
-    Pick<DevicesPorts, "rules"> {
+    Pick<DevicesPorts, "rules" | "sensors"> {
   readonly api: Pick<LazyService<DevicesApi>, "load">;
   readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "protectionOf" | "valuesOf">;
   readonly local: Pick<LazyService<LocalDevices>, "load" | "loaded">;

@@ -62,8 +62,8 @@ export function BackupsPage() {
         {(list) => (
           <>
             {list.hasRestoreStatus && <RestorePanel onDismissed={loaded.reload} />}
-            <Summary list={list} />
             <LostNodesPanel list={list} onChange={loaded.reload} />
+            <Summary list={list} />
             <KitPanel list={list} onChange={loaded.reload} />
             <List list={list} onChange={loaded.reload} />
             <ClusterBackupsPanel list={list} onChange={loaded.reload} />

@@ -38,6 +38,7 @@ export function LostNodesPanel({ list, onChange }: BackupsProperties) {
         columns={[
           { label: "Name", cell: ({ displayName, name }) => <b>{displayName ?? name}</b> },
           { label: "Model", cell: ({ model }) => model ?? "unknown" },
+          { label: "Devices", cell: ({ devices }) => devices },
           { label: "Reservations", cell: ({ reservations }) => reservations },
         ]}
         actions={(node) => (
@@ -128,8 +129,8 @@ function ForgetDialog({ node, ...dialog }: DialogProperties) {
       {...dialog}
     >
       <p>
-        Its name, labels and {node.reservations} reservations will then exist only in the backup. Jobs that
-        wait for its files start without them.
+        Its name, labels, {node.devices} devices and {node.reservations} reservations will then exist only in
+        the backup. Jobs that wait for its files start without them.
       </p>
     </FormDialog>
   );

@@ -2,6 +2,8 @@ import {
   continueRestore,
   dismissRestore,
   getRestore,
+  groupedSteps,
+  nodesToReplace,
   type RestoreStatus,
 } from "@pi-controller/backups/contract";
 import { useState } from "preact/hooks";
@@ -17,12 +19,11 @@ import { usePolled } from "../session/use-polled.ts";
 /** To check a password and read the largest backup on a slow card. */
 const CONTINUE_CALL = { timeoutMs: 120_000 };
 
-const HEADINGS: Readonly<Record<RestoreStatus["state"], string>> = {
+const HEADINGS = {
   running: "The restore is running. It goes on if you close this page.",
-  waiting: "The restore waits for the Pis that replace the lost nodes.",
   incomplete: "The restore is not finished.",
   done: "The mesh is restored.",
-};
+} as const;
 
 /** The progress and result of the mesh's restore, until an admin dismisses it. */
 export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void }) {
@@ -37,12 +38,12 @@ export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void
         {({ remaining, remarks, state, needsKit }) => (
           <div class="stack restore">
             <p role="status">
-              <b>{HEADINGS[state]}</b>
+              <b>{state === "waiting" ? nodesToReplace({ remaining, state }) : HEADINGS[state]}</b>
             </p>
             {state === "running" && !remaining.some((step) => step.state === "running") && (
               <p>Preparing the next step…</p>
             )}
-            {remaining.length > 0 && <Steps steps={remaining} showsProblems={state !== "running"} />}
+            <RemainingSteps remaining={remaining} state={state} />
             {remarks.length > 0 && (
               <>
                 <h3>Please note</h3>
@@ -70,6 +71,29 @@ export function RestorePanel({ onDismissed }: { readonly onDismissed: () => void
   );
 }
 
+/** The lost nodes have a panel of their own. */
+function RemainingSteps(status: Pick<RestoreStatus, "remaining" | "state">) {
+  const { others, pending } = groupedSteps(status);
+  return (
+    <>
+      {others.length > 0 && (
+        <>
+          <h3>Still to do</h3>
+          <Steps steps={others} showsProblems={status.state !== "running"} />
+        </>
+      )}
+      {pending.length > 0 && (
+        <details>
+          <summary>
+            {pending.length === 1 ? "1 step is" : `${pending.length} steps are`} pending until then
+          </summary>
+          <Steps steps={pending} showsProblems />
+        </details>
+      )}
+    </>
+  );
+}
+
 interface StepsProperties {
   readonly steps: RestoreStatus["remaining"];
   /** False during a run, in which a step often fails once before what it needs is back. */
@@ -83,12 +107,7 @@ function Steps({ showsProblems, steps }: StepsProperties) {
       {showsProblems && problem !== null && <small>{problem}</small>}
     </span>
   ));
-  return (
-    <>
-      <h3>Still to do</h3>
-      <List look="bullets" items={items} />
-    </>
-  );
+  return <List look="bullets" items={items} />;
 }
 
 function ContinueDialog({ needsKit, ...dialog }: DialogCallbacks & Pick<RestoreStatus, "needsKit">) {

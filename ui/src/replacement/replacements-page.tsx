@@ -1,5 +1,7 @@
+import { listBackups } from "@pi-controller/backups/contract";
 import { listReplacements } from "@pi-controller/nodes/contract";
 import { useState } from "preact/hooks";
+import { LostNodesPanel } from "../backups/lost-nodes-panel.tsx";
 import { Button } from "../components/button.tsx";
 import { HelpLink } from "../components/help-link.tsx";
 import { LoadedContent } from "../components/loaded-content.tsx";
@@ -12,7 +14,7 @@ import { usePolled } from "../session/use-polled.ts";
 import { ReplaceDialog } from "./replace-dialog.tsx";
 import { ReplacementPanel } from "./replacement-panel.tsx";
 
-/** The nodes that are down or revoked, and the replacements that have begun. `?node=ID` opens the dialog for one. */
+/** The nodes that are down, revoked or lost in a restore, and the replacements that have begun. `?node=ID` opens the dialog for one. */
 export function ReplacementsPage() {
   const members = useNodes().filter(({ kind }) => kind === "peer");
   const changes = useChanges(({ type }) => /^(operation|cluster\.node)\./.test(type), 1);
@@ -20,6 +22,8 @@ export function ReplacementsPage() {
     (client, call) => client.call(listReplacements, {}, { ...call, ...CONFIRMED }),
     changes,
   );
+  // Its error is not shown: a user who may not list backups could not replace a lost node either.
+  const backups = usePolled((client, call) => client.call(listBackups, {}, call), changes);
   const [chosen, setChosen] = useState(query.value.get("node"));
   return (
     <>
@@ -36,7 +40,10 @@ export function ReplacementsPage() {
           const name = earlier?.name ?? members.filter(({ id }) => id === chosen).map(shownName)[0];
           return (
             <div class="stack">
-              {down.length + items.length === 0 && <p class="empty">No node is down or revoked.</p>}
+              {down.length + items.length + (backups.value?.lostNodes.length ?? 0) === 0 && (
+                <p class="empty">No node is down or revoked.</p>
+              )}
+              {backups.value && <LostNodesPanel list={backups.value} onChange={backups.reload} />}
               {down.map((node) => (
                 <Panel key={node.id} title={shownName(node)}>
                   <p>It is down. If it will not come back, a new node can take over from it.</p>

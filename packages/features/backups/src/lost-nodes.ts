@@ -47,17 +47,21 @@ export class LostNodes {
   }
 
   all(): readonly LostNode[] {
-    const { mesh } = this.#components;
+    const { mesh, parts } = this.#components;
     const reservations = mesh.collection(lostReservationsCollection).all();
     return mesh
       .collection(lostNodesCollection)
       .all()
-      .map(({ displayName, id, model, name }) => ({
-        id,
-        name,
-        ...(displayName === undefined ? {} : { displayName }),
-        model,
-        reservations: reservations.filter(({ node }) => node === id).length,
+      .map((lost) => ({
+        id: lost.id,
+        name: lost.name,
+        ...(lost.displayName === undefined ? {} : { displayName: lost.displayName }),
+        model: lost.model,
+        devices:
+          parts()
+            .find(({ name }) => name === "devices")
+            ?.countKeptFor?.(lost) ?? 0,
+        reservations: reservations.filter(({ node }) => node === lost.id).length,
       }))
       .sort((one, other) => (one.name < other.name ? -1 : 1));
   }

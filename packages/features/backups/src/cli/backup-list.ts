@@ -56,6 +56,7 @@ export const backupList: CommandEntry = command(listBackups, {
       [
         { title: "Lost node", of: ({ name }) => name },
         { title: "Model", of: ({ model }) => model },
+        { title: "Devices", of: ({ devices }) => devices },
         { title: "Reservations", of: ({ reservations }) => reservations },
       ],
     ),

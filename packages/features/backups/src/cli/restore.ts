@@ -1,18 +1,24 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { command, plainText, type Terminal, tolerateOutages } from "@pi-controller/cli-kit";
 import { MeshError } from "@pi-controller/schema";
-import { continueRestore, getRestore, type RestoreStatus, replaceLostNode } from "../contract/index.ts";
+import {
+  continueRestore,
+  getRestore,
+  groupedSteps,
+  nodesToReplace,
+  type RestoreStatus,
+  replaceLostNode,
+} from "../contract/index.ts";
 
 const POLL_MS = 300;
 /** To check a password and read the largest backup on a slow card. */
 export const CONTINUE_TIMEOUT_MS = 120_000;
 
-const HEADINGS: Readonly<Record<RestoreStatus["state"], string>> = {
+const HEADINGS = {
   running: "The restore is running. Still to do:",
-  waiting: "The restore waits for the Pis that replace the lost nodes. Still to do:",
   incomplete: "The restore is not finished. Still to do:",
   done: "The mesh is restored.",
-};
+} as const;
 
 export const restoreCommands = [
   command(getRestore, { text: async (status) => restoreText(status) }),
@@ -62,11 +68,17 @@ export async function followRestore(
   return status;
 }
 
-export function restoreText({ remaining, remarks, state, needsKit }: RestoreStatus): string {
-  const steps = remaining.flatMap(({ problem, title }) => [
+export function restoreText(status: RestoreStatus): string {
+  const { needsKit, remarks, state } = status;
+  const { nodes, others, pending } = groupedSteps(status);
+  const heading = state === "waiting" ? plainText(nodesToReplace(status)) : HEADINGS[state];
+  const steps = [...nodes, ...others].flatMap(({ problem, title }) => [
     `- ${plainText(title)}`,
     ...(problem === null ? [] : [`    ${plainText(problem)}`]),
   ]);
+  const later = pending.map(({ title }) => `- ${plainText(title)}`);
+  if (later.length > 0)
+    steps.push("Pending until then (for the reasons: pictl backups restore-status -o yaml):", ...later);
   const advice =
     state === "incomplete" || (state === "waiting" && needsKit)
       ? [
@@ -75,5 +87,5 @@ export function restoreText({ remaining, remarks, state, needsKit }: RestoreStat
         ]
       : [];
   const notes = remarks.map((remark) => `\n${plainText(remark)}`);
-  return `${[HEADINGS[state], ...steps, ...advice, ...notes].join("\n")}\n`;
+  return `${[heading, ...steps, ...advice, ...notes].join("\n")}\n`;
 }

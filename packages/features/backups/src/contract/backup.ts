@@ -94,6 +94,8 @@ export const lostNodeSchema = z.object({
   name: z.string(),
   displayName: z.string().optional(),
   model: z.string().nullable(),
+  /** The number of its devices. */
+  devices: z.int().nonnegative(),
   /** The number of its reservations. */
   reservations: z.int().nonnegative(),
 });
@@ -106,7 +108,11 @@ export const restoreStatusSchema = z.object({
     .describe(
       "`waiting`: a lost node has no replacement yet. `incomplete`: some steps have failed or were interrupted",
     ),
-  remaining: z.array(recoveryStepSchema),
+  remaining: z
+    .array(recoveryStepSchema)
+    .describe(
+      "While the restore waits, so do the steps that may need a lost node. Their `problem` is that of the last attempt",
+    ),
   remarks: z.array(z.string()).describe("What did not come back as it was, and what people have to do"),
   needsKit: z
     .boolean()
@@ -115,6 +121,29 @@ export const restoreStatusSchema = z.object({
     ),
 });
 export type RestoreStatus = z.infer<typeof restoreStatusSchema>;
+
+/** Begins the id of the step that replaces a lost node. The rest is the node's name. */
+export const LOST_NODE_STEP = "lost-nodes/";
+
+/** Sorts the remaining steps for people: the nodes that have no machine yet, the steps that wait for those, and the others. */
+export function groupedSteps({ remaining, state }: Pick<RestoreStatus, "remaining" | "state">) {
+  const {
+    nodes = [],
+    pending = [],
+    others = [],
+  } = Object.groupBy(remaining, (step) => {
+    if (state !== "waiting" || step.state !== "waiting") return "others";
+    return step.id.startsWith(LOST_NODE_STEP) ? "nodes" : "pending";
+  });
+  return { nodes, pending, others };
+}
+
+/** Such as "2 nodes to replace: pi-b, pi-c." */
+export function nodesToReplace(status: Pick<RestoreStatus, "remaining" | "state">): string {
+  const names = groupedSteps(status).nodes.map(({ id }) => id.slice(LOST_NODE_STEP.length));
+  if (names.length === 0) return "The restore waits for the Pis that replace the lost nodes.";
+  return `${names.length} ${names.length === 1 ? "node" : "nodes"} to replace: ${names.join(", ")}.`;
+}
 
 export const backupListSchema = z.object({
   /** Newest first. */

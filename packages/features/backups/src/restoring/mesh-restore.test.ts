@@ -8,12 +8,14 @@ import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { HOUR_MS, MeshError } from "@pi-controller/schema";
 import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
+import { restoreText } from "../cli/restore.ts";
 import type { RestoreStatus } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import { newAgeKey } from "../format/age.ts";
 import { openBackup, sealBackup } from "../format/backup-file.ts";
 import { contentOf, type MeshContent, type SavedParts } from "../format/mesh-content.ts";
 import { manifest } from "../manifest.ts";
+import { lostNodesCollection } from "../records.ts";
 import { layersOf, restoreContentFormat } from "./content.ts";
 import { MeshRestore } from "./mesh-restore.ts";
 import { storeProgress } from "./progress.ts";
@@ -147,6 +149,11 @@ async function found(file: string, { stolen = false } = {}) {
       restore()
         .status(mesh.caller())
         .remaining.map(({ id }) => id),
+    lose: (name: string) =>
+      mesh
+        .node("pi")
+        .documents.mesh.collection(lostNodesCollection)
+        .put(name, { id: sampleNodeId(name.charCodeAt(3)), name, labels: {}, model: null }),
     isOnCard: () => stored().exists(),
     secretsOnCard: async () => (await stored().read())?.layers[0]?.secrets.map(({ content }) => content),
     dismissElsewhere: () => storeProgress(mesh.node("pi").documents.mesh, undefined, []),
@@ -177,6 +184,17 @@ it("brings back every part, even if an object needs one of a later part", async 
   await begin();
   expect(objects.applied).toEqual(["report", "dusk", "frost", "sync"]);
   expect(status()).toEqual({ state: "done", remaining: [], remarks: [], needsKit: false });
+});
+
+it("names the nodes to replace first, and calls the steps that have failed without them pending", async () => {
+  const { begin, lose, objects, status } = await found(await backupOf(HOUSE));
+  for (const name of ["pi-b", "pi-c"]) await lose(name);
+  objects.refused.add("frost");
+  await begin();
+  expect(status().remaining.map(({ state }) => state)).toEqual(["waiting", "waiting", "waiting"]);
+  expect(restoreText(status())).toMatch(
+    /^2 nodes to replace: pi-b, pi-c\.\n.*\nPending .*\n- Restore rules: frost\n$/s,
+  );
 });
 
 it("reports that it is running before its steps are listed", async () => {

@@ -33,6 +33,7 @@ import {
   restoreSources,
   type SourceComponents,
   stillNeeded,
+  whileNodesAreLost,
 } from "./sources.ts";
 
 const FETCH_TIMEOUT_MS = 60_000;
@@ -164,7 +165,10 @@ export class MeshRestore implements Service {
     const remaining = this.#run?.steps.filter(isOpen) ?? this.#remaining();
     const needsKit =
       remaining.length > 0 && this.#keptKey(call) === undefined && this.#listed(source)?.recipient !== ADMINS;
-    return { state: this.#stateOf(remaining), remaining, remarks, needsKit };
+    const state = this.#stateOf(remaining);
+    const steps =
+      state === "waiting" ? remaining.map((step) => whileNodesAreLost(this.#components, step)) : remaining;
+    return { state, remaining: steps, remarks, needsKit };
   }
 
   /** Works at any node, because the kit opens the backup again. */

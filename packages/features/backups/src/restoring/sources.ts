@@ -6,6 +6,7 @@ import {
   belongsTo,
   inRecoveryOrder,
   isOpen,
+  NEEDS_PASSWORD,
   partSource,
   type SavedWork,
   type Step,
@@ -16,6 +17,7 @@ import {
   waitingStep,
 } from "@pi-controller/feature/recovery";
 import { MeshError, type NodeId } from "@pi-controller/schema";
+import { LOST_NODE_STEP } from "../contract/index.ts";
 import { takeOverLostNode } from "../lost-nodes.ts";
 import { lostNodesCollection, successorsCollection } from "../records.ts";
 import type { Layer } from "./content.ts";
@@ -45,7 +47,7 @@ export function firstSteps({ parts }: SourceComponents, layers: readonly Layer[]
   const saved = layers[0]?.parts ?? {};
   const own = signedParts(parts()).filter(({ name }) => saved[name] !== undefined);
   const inherited = (unrestoredSchema.safeParse(saved[UNRESTORED]).data?.steps ?? [])
-    .filter(({ id }) => !id.startsWith(`${LOST_NODES}/`))
+    .filter(({ id }) => !id.startsWith(LOST_NODE_STEP))
     .map(({ id, title }): Step => {
       const step = waitingStep(EARLIER + id, title);
       return step.id.startsWith(EARLIER.repeat(layers.length))
@@ -110,6 +112,16 @@ export function chosenSuccessor(
 ): NodeId | undefined {
   const chosen = name === undefined ? undefined : mesh.collection(successorsCollection).get(name)?.node;
   return nodes.all().find((node) => node === chosen);
+}
+
+/**
+ * Almost anything can need a lost node or one of its devices, so no failure is final until each node has its machine.
+ * The exceptions are those that people can end now: a missing password, and what a chosen machine has refused.
+ */
+export function whileNodesAreLost(components: SourceComponents, step: Step): Step {
+  const node = step.id.startsWith(LOST_NODE_STEP) ? step.id.slice(LOST_NODE_STEP.length) : undefined;
+  const needsPeople = step.problem === NEEDS_PASSWORD || chosenSuccessor(components, node) !== undefined;
+  return { ...step, state: needsPeople ? "failed" : "waiting" };
 }
 
 function signedParts(parts: readonly BackupPart[]): BackupPart[] {

@@ -331,7 +331,7 @@ it("does not start a removed user's suspended rule and job in a restore", {
   const { remarks, state } = await endOfRestore(fresh);
   expect(state).toBe("done");
   expect(remarks.join("\n")).toMatch(
-    /had lapsed, .*outlasting[^]*job-sam \(jobs\), paused[^]*by-sam \(rules\), disabled/,
+    /up for review, .*outlasting[^]*job-sam \(jobs\), paused[^]*by-sam \(rules\), disabled/,
   );
   expect((await fresh.request("/api/v2/rules/by-sam")).body).toMatchObject({ enabled: false });
   for (const name of ["job-sam", "without-role"])

@@ -171,7 +171,7 @@ it("restores validly signed records from a backup into a new mesh", async () => 
   );
 });
 
-/** Waits until nothing has lapsed, and the user has a record in effect of each of these kinds. */
+/** Waits until nothing is up for review, and the user has a record in effect of each of these kinds. */
 async function expectValid(peer: PeerProcess, expected: readonly string[], user: string): Promise<void> {
   const state = async () => {
     const signed = kindsOf((await recordsAt(peer, { user })).filter(({ inEffect }) => inEffect));

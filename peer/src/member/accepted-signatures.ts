@@ -22,7 +22,7 @@ export interface AcceptedSignaturesComponents {
 }
 
 /**
- * The digests of the records whose signatures this node has found valid. A signature that is first seen after it has lapsed
+ * The digests of the records whose signatures this node has found valid. A signature that is first seen after a theft
  * proves nothing, because a thief could have backdated it. No method rejects: without the file, signatures are verified again.
  */
 export class AcceptedSignatures implements Service {

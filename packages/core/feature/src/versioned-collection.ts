@@ -91,8 +91,8 @@ interface Check {
 
 /**
  * Signed settings of which the newest version counts. Each node keeps its own copy of what it has verified, and writes that
- * back if a member deletes it from the mesh document or rolls it back. An accepted record stays in effect when its signature
- * lapses, and one that loses to a concurrent edit becomes a conflict. Either start this as a service, or call `reconcile`.
+ * back if a member deletes it from the mesh document or rolls it back. An accepted record stays in effect while it is up
+ * for review, and one that loses to a concurrent edit becomes a conflict. Either start this as a service, or call `reconcile`.
  */
 export class VersionedCollection<Stored extends Versioned> implements Service, SignedRecordSource {
   readonly name: string;
@@ -420,7 +420,7 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
     return this.#digestOf(published) === this.#digestOf(own);
   }
 
-  /** A valid signature in the document always wins, so that all nodes agree. A lapsed one is still better than none. */
+  /** A valid signature in the document always wins, so that all nodes agree. One that is up for review is still better than none. */
   async #hasBetterSignature(published: Stored, own: Stored): Promise<boolean> {
     const problem = await this.problemOf(published);
     return problem === undefined || (!own.signature && problem !== "invalid");

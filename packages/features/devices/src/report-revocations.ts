@@ -32,7 +32,7 @@ export class Revocations {
       keyOf: ({ device }) => device,
       rightsOf: ({ name }) => [{ verb: "update", resource: "devices", name }],
       describe: ({ name }) => `Revocation of the report URL of ${name}`,
-      // Until a revocation is carried out, a lapse of its signature has to be listed.
+      // Until a revocation is carried out, a theft has to put it up for review.
       isDeletion: ({ device, version }) =>
         !keys.published(device).some(({ createdAt }) => Date.parse(createdAt) <= version),
       removerOf: () => undefined,

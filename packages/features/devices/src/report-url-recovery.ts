@@ -24,7 +24,7 @@ export class ReportUrlRecovery {
     this.#components = components;
   }
 
-  /** Leaves out those that have lapsed, because whoever restores a key becomes its owner. @param node undefined for all */
+  /** Leaves out those that have stopped after a theft, because whoever restores a key becomes its owner. @param node undefined for all */
   toSave(node?: NodeId): SavedKey[] {
     return this.#components.urls
       .published()

@@ -51,7 +51,7 @@ export class DuplicateRegistry implements Service {
   readonly #changes: Emitter<void>;
   readonly #duplicates = new Map<NodeId, Duplicate>();
   /**
-   * The decisions that have been applied, by the run that has to give up the identity. A lapsed signature does not reopen
+   * The decisions that have been applied, by the run that has to give up the identity. A review after a theft does not reopen
    * the conflict.
    */
   readonly #dismissals = new Map<string, Dismissal>();

@@ -12,7 +12,7 @@ import { jobNameSchema, jobSpecSchema, jobWithoutTimeZone } from "./contract/spe
 import type { JobDefinition } from "./model/definition.ts";
 import type { SavedAttachments } from "./saved-attachments.ts";
 
-const HELD = ", paused because its signature had lapsed: review it, then resume it";
+const HELD = ", paused because it was up for review: check it, then resume it";
 
 const savedJobSchema = z.object({
   spec: jobSpecSchema.extend({ name: jobNameSchema }),

@@ -146,7 +146,7 @@ it("re-signs an active job on resume only if its signature is no longer valid", 
 describe.each([
   { problem: "credential-revoked", reason: ROLE_LAPSED },
   { problem: "user-removed", reason: signerRemoved("ada") },
-] as const)("a schedule whose signature has lapsed as $problem", ({ problem, reason }) => {
+] as const)("a schedule that is up for review as $problem", ({ problem, reason }) => {
   async function lapsed(spec: object = { role: "operator" }): Promise<JobMesh> {
     const mesh = await JobMesh.start(["pi-a"]);
     await mesh.submit({ name: id, command: ["true"], schedule: { cron: "* * * * *" }, ...spec });

@@ -44,7 +44,7 @@ function createList(records: SignedRecord[]) {
 }
 
 describe("the list of signed records", () => {
-  it("says who signed a record, where, when, and why it has lapsed", async () => {
+  it("says who signed a record, where, when, and why it is up for review", async () => {
     const { ada, list } = createList([note("a", { problem: "node-removed" })]);
     expect(await list.views(ALL, ada)).toMatchObject([
       {
@@ -161,7 +161,7 @@ describe("the problems of records that are up for review", () => {
   }
   const lapsed = { problem: "node-removed" } as const;
 
-  it("puts the lapsed records under one entry, and leaves out history", async () => {
+  it("puts the records to review under one entry, and leaves out history", async () => {
     const { check } = createCheck([note("a", lapsed), note("b"), note("c", { ...lapsed, isObsolete: true })]);
     expect(await check()).toMatchObject([
       { key: "lapsed signatures", text: expect.stringContaining("1 record could be") },

@@ -79,7 +79,7 @@ it("refuses a tablet once the user who paired it is removed as stolen", async ()
 });
 
 it.each(["credential-revoked", "credential-unknown", "login-ended"] as const)(
-  "refuses a tablet whose signature has lapsed as %s, until it is renewed",
+  "refuses a tablet that is up for review as %s, until it is renewed",
   async (problem) => {
     const { allowed, mesh } = await paired();
     await allowed("get");
@@ -91,7 +91,7 @@ it.each(["credential-revoked", "credential-unknown", "login-ended"] as const)(
   },
 );
 
-it("obeys only the restrictions of a view whose signature lapsed while the node was off", async () => {
+it("obeys only the restrictions of a view that was put up for review while the node was off", async () => {
   const { allowed, mesh } = await paired();
   await allowed("get");
   await mesh.stop("b");
@@ -102,7 +102,7 @@ it("obeys only the restrictions of a view whose signature lapsed while the node 
   expect([await allowed("get"), await allowed("update")]).toEqual([["lamp"], []]);
 });
 
-it("obeys a removal whose signature lapsed while the node was off", async () => {
+it("obeys a removal that was put up for review while the node was off", async () => {
   const { allowed, mesh } = await paired();
   await allowed("get");
   await mesh.stop("b");

@@ -91,7 +91,7 @@ export class Tablets {
   describe({ name, signature, spec: { view } }: Stored<Pairing>): Tablet {
     const { credential, signer } = this.#context.evidence.recallIntent(signature);
     const tablet = { name, view, pairedBy: signer?.userName ?? null };
-    // This may be a removal whose signature lapsed while this node was off.
+    // This may be a removal that was put up for review while this node was off.
     if (this.store.isContested(name))
       return { ...tablet, problem: "It has a change that this node cannot verify. See its signature" };
     if (signer === undefined || RIGHTS_TO_PAIR.some((right) => signer.refusal(right) !== undefined))

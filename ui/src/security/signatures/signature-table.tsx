@@ -16,7 +16,7 @@ interface Properties {
   readonly onDelete: (record: SignatureView) => void;
 }
 
-/** Lapsed records come first. */
+/** Records that are up for review come first. */
 export function SignatureTable({ onDelete, onSelect, records, selected }: Properties) {
   const rows = records.toSorted((a, b) => Number(a.problem === null) - Number(b.problem === null));
   const select = (id: string, isOn: boolean) =>

@@ -111,7 +111,7 @@ export interface FileOptions<Spec> {
 /** How earlier releases stored a kind. It belongs in the feature's `migrations` folder. */
 export interface Formerly {
   readonly sources: readonly FormerSource[];
-  /** Whether a record stopped once its signature had lapsed. It must then stay stopped. */
+  /** Whether that release stopped a record once its author had lost access. It must then stay stopped. */
   readonly endedWithAuthor?: boolean;
   /** Whether deleting a resource only removed its record. An old record then counts only while its collection has it. */
   readonly endedWithRecord?: boolean;

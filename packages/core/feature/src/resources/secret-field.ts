@@ -181,6 +181,15 @@ export class SecretField<Spec extends object> {
       .headsOf({ id, part: MAIN })
       .some((head) => this.#digestFor(spec, this.#store.specWith(head)) === digest);
     if (isKept && this.secrets.holdersOf(digest).some((node) => context.nodes.isAlive(node))) return;
+    if (
+      !isKept &&
+      log.unverified().some((edit) => edit.id === id && secretDigestOf(edit.content) === digest)
+    ) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `That revision is up for review, so its secret cannot be used. Save the ${kind.noun} again with the secret`,
+      );
+    }
     throw new MeshError(
       "FAILED_PRECONDITION",
       isKept

@@ -348,6 +348,6 @@ describe("without a valid signature", () => {
     const mesh = await onA("bob");
     mesh.users.removeAsStolen("bob");
     expect(serving(await labelB(mesh))).toEqual(["a"]);
-    expect((await stateOfB(mesh))?.problem).toContain("has lapsed");
+    expect((await stateOfB(mesh))?.problem).toContain("up for review");
   });
 });

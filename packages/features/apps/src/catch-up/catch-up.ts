@@ -171,7 +171,7 @@ export class CatchUp {
     }
   }
 
-  /** @throws MeshError FAILED_PRECONDITION if the signature has lapsed, as after the removal of its user */
+  /** @throws MeshError FAILED_PRECONDITION if the deployment is up for review, as after a theft */
   async #isStillWanted({ copy, invitation, record }: Goal): Promise<boolean> {
     const { registry } = this.#components;
     const invitations = await registry.invitations.load();
@@ -179,7 +179,7 @@ export class CatchUp {
     const now = this.#goalOf(record.name);
     if (now?.invitation.version !== invitation.version || now.copy !== copy) return false;
     if ((await invitations.records.problemOf(now.invitation)) === undefined) return true;
-    throw new MeshError("FAILED_PRECONDITION", "The signature of the app's last deployment has lapsed");
+    throw new MeshError("FAILED_PRECONDITION", "The app's last deployment is up for review");
   }
 
   async #prepare({ copy, invitation, record }: Goal, step: StepContext): Promise<void> {

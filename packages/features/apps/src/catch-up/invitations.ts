@@ -101,7 +101,7 @@ export class Invitations implements Service {
       : undefined;
   }
 
-  /** The invitation to deploy the record's revision. Its signature may have lapsed. */
+  /** The invitation to deploy the record's revision. It may be up for review. */
   openFor(record: AppRecord): Invitation | undefined {
     const invitation = this.for(record);
     return invitation?.isWithdrawn === false && invitation.revision === digestOf(record.revision)

@@ -17,7 +17,7 @@ export type SavedReservation = z.infer<typeof savedReservationSchema>;
 export const savedPartsSchema = z.record(z.string(), z.unknown());
 export type SavedParts = z.infer<typeof savedPartsSchema>;
 
-/** By part, the objects that did not run because their signature had lapsed. They become `PartRestoreRequest.suspects`. */
+/** By part, the objects that did not run because they were up for review. They become `PartRestoreRequest.suspects`. */
 export const suspendedSchema = z.record(z.string(), z.array(z.string()));
 export type Suspended = z.infer<typeof suspendedSchema>;
 
@@ -34,7 +34,7 @@ export const meshContentSchema = z.object({
   /** The secrets that the parts refer to. */
   secrets: z.array(sealedCopySchema),
   suspended: suspendedSchema,
-  /** The descriptions of the records that stayed in effect although their signatures had lapsed. */
+  /** The descriptions of the records that stayed in effect although they were up for review. */
   lapsed: z.array(z.string()),
   backups: z.object({
     kit: kitViewSchema.optional(),

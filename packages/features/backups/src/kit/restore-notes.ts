@@ -31,11 +31,11 @@ export function accessNote(view: TrustView, madeAt: string): string {
   return `Users and tokens are as they were at ${madeAt.slice(0, 16).replace("T", " ")} UTC, with these admins: ${admins.join(", ")}. If you have removed any since, do that again.`;
 }
 
-/** A restore signs these anew, which would hide them from the review of lapsed signatures. */
+/** A restore signs these anew, which would hide them from the review after a theft. */
 export function lapsedNotes(lapsed: readonly string[]): string[] {
   if (lapsed.length === 0) return [];
   return [
-    `Review these, which were still in effect although their signatures had lapsed, and now have yours: ${lapsed.join("; ")}.`,
+    `Review these, which were still in effect although they were up for review, and now have your signature: ${lapsed.join("; ")}.`,
   ];
 }
 

@@ -155,10 +155,10 @@ export class ReleaseProvider implements K3sReleases {
 }
 
 function cannotHave(version: string, architecture: string, reason: string): MeshError {
-  const lapsed = 'upload them, or run "pictl security signatures renew"';
+  const remedy = 'upload them, or run "pictl security signatures renew"';
   return new MeshError(
     "FAILED_PRECONDITION",
-    `This mesh has no confirmed files of K3s ${version} for ${architectureText(architecture)} (${lapsed}), and cannot download them: ${reason}`,
+    `This mesh has no confirmed files of K3s ${version} for ${architectureText(architecture)} (${remedy}), and cannot download them: ${reason}`,
     { manual: "guides/clusters#without-internet" },
   );
 }

@@ -115,8 +115,8 @@ export class DeploymentStore implements Deployments, Service {
   }
 
   /**
-   * Other nodes may have accepted a record that this one cannot verify: it comes from a newer version, or its signature has
-   * lapsed before this node saw it.
+   * Other nodes may have accepted a record that this one cannot verify: it comes from a newer version, or was put up for
+   * review before this node saw it.
    *
    * @returns the number of such a record, if it is newer than all verified ones
    */

@@ -81,7 +81,7 @@ export class JobControls {
     });
   }
 
-  /** A job that is already in that state is signed again if its signature has lapsed. */
+  /** A job that is already in that state is signed again if it is up for review. */
   async #setState(
     id: string,
     state: "active" | "paused",

@@ -186,7 +186,7 @@ export class Submissions {
   /**
    * Like `trigger`, in the name of the user who signed `grant` for this node.
    *
-   * @throws MeshError UNAUTHENTICATED or PERMISSION_DENIED if the grant has lapsed; as `delegableSchedule`
+   * @throws MeshError UNAUTHENTICATED or PERMISSION_DENIED if the grant is no longer valid; as `delegableSchedule`
    */
   async triggerGranted(name: string, grant: string): Promise<AcceptedJob> {
     const { admission, caughtUp, evidence, newId, nodes, signer, standing } = this.#components;

@@ -6,7 +6,7 @@ import { listSignatures, type Renewal, renewSignatures, type SignatureView } fro
 import { RENEWAL_WARNING } from "../contract/texts.ts";
 import { renewCommand } from "./renew.ts";
 
-/** A verified record whose signature has lapsed. */
+/** A verified record that is up for review. */
 function lapsedRecord(number: number, changes: Partial<SignatureView> = {}): SignatureView {
   return {
     id: number.toString(16).padStart(24, "0"),
@@ -68,7 +68,7 @@ describe("pictl security signatures renew", () => {
     await expect(renew([], { terminal: { isInteractive: false } })).rejects.toThrow("needs --yes");
   });
 
-  it("succeeds without asking if nothing has lapsed", async () => {
+  it("succeeds without asking if nothing is up for review", async () => {
     const result = await renew([], { items: [], terminal: { isInteractive: false } });
     expect(result).toMatchObject({ code: 0, requests: [], printed: "Nothing to renew.\n" });
   });

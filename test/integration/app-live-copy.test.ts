@@ -3,7 +3,6 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, statSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { discard } from "../../packages/features/apps/src/root/kept.ts";
 import { DiskSite, keptLabel } from "../../packages/features/apps/src/testing/disk-site.ts";
 import { copyLive } from "../../packages/features/apps/src/testing/live-copy.ts";
 import { capabilities, skipWithout } from "../capabilities.ts";
@@ -123,43 +122,20 @@ describe.skipIf(skipWithout(capabilities.mounts))("a move", { timeout: 60_000 },
 });
 
 describe.skipIf(skipWithout(capabilities.mounts))("an interrupted move", { timeout: 120_000 }, () => {
-  const PHOTOS = "for n in $(seq 60); do fill a/$n 1M; done; chown 999 a/*; mark a/*; ln a/1 twin";
-
   it.each([
-    ["many files", PHOTOS],
-    ["a large file", "fill db 60M; mark db"],
-  ])("sends only the rest of %s, also after a second break", async (_name, setUp) => {
-    const { move, to } = twoNodes(setUp);
-    for (const breaksAfter of [25e6, 25e6])
-      await expect(move("", { breaksAfter })).rejects.toThrow("transfer");
-    let sent = Number.NaN;
-    expect(await move("", { onEnd: (bytes: number) => (sent = bytes) })).toBeLessThan(1e6);
-    // It has 67 MB in all, so one attempt's progress alone would leave 42.
-    expect(sent).toBeLessThan(38e6);
-    expect(readdirSync(to.folder)).not.toContain("leftovers");
-  });
-
-  it.each([
-    [
-      "since the break",
-      PHOTOS,
-      "for n in $(seq 60); do cp -p a/$n t; poke a/$n 5; touch -r t a/$n; done",
-      "",
-    ],
-    ["since the break, in a large file", "fill db 40M", "poke db 5", ""],
-    ["after it has resumed", "fill db 40M", "", "poke db 5"],
-  ])("sends what has changed %s", async (_name, setUp, before, between) => {
+    ["many files", "for n in $(seq 30); do fill a/$n 1M; done", "poke a/1 5"],
+    ["a large file", "fill db 30M", "poke db 5"],
+  ])("of %s copies everything when it is repeated", async (_name, setUp, change) => {
     const { move, run } = twoNodes(setUp);
-    await expect(move("", { breaksAfter: 25e6 })).rejects.toThrow("transfer");
-    run(before);
-    await move(between);
+    await expect(move("", { breaksAfter: 20e6 })).rejects.toThrow("transfer");
+    run(change);
+    expect(await move("")).toBeLessThan(1e6);
   });
 
-  it("leaves nothing behind once it is rolled back", async () => {
-    const { move, to } = twoNodes("fill db 40M");
-    await expect(move("", { breaksAfter: 25e6 })).rejects.toThrow("transfer");
-    expect(readdirSync(to.folder)).toContain("leftovers");
-    await discard(to.data, keptLabel(1).id);
+  it("leaves nothing behind, and does not stop the app", async () => {
+    const { from, move, to } = twoNodes("fill db 30M");
+    await expect(move("", { breaksAfter: 20e6 })).rejects.toThrow("transfer");
     expect(readdirSync(to.folder)).toEqual(["project"]);
+    expect(from.stops).toBe(0);
   });
 });

@@ -39,7 +39,7 @@ interface Export {
   readonly done: Promise<unknown>;
 }
 
-/** It outlives the step that starts it. After a restart or a failure, `copy` starts another, which takes over what has arrived. */
+/** It outlives the step that starts it. After a restart or a failure, `copy` starts another from the beginning. */
 interface Import extends Pick<TwoPassRelay, "copied" | "held"> {
   readonly offer: Offer;
   readonly abort: AbortController;
@@ -152,8 +152,8 @@ export class MoveSteps {
       this.endTransfers(name);
       if (own instanceof MeshError && own.code !== "UNAVAILABLE") throw own;
       // The source reports every failure as ABORTED, also a broken connection. UNAVAILABLE has the step tried again.
-      const mayResume = !step.signal.aborted && errorCode(error) === "ABORTED";
-      throw mayResume ? new MeshError("UNAVAILABLE", errorMessage(error)) : error;
+      const mayRetry = !step.signal.aborted && errorCode(error) === "ABORTED";
+      throw mayRetry ? new MeshError("UNAVAILABLE", errorMessage(error)) : error;
     } finally {
       ended.abort();
     }

@@ -45,9 +45,6 @@ export interface KeptData extends KeptSummary {
   readonly lost: readonly string[];
 }
 
-/** The folder of a store in which an interrupted move keeps what it has received. Any other task deletes it. */
-export const LEFTOVERS = "leftovers";
-
 export const summaryOf = ({ at, bytes, id, reason }: KeptSummary): KeptSummary => ({ id, reason, at, bytes });
 
 export async function readKept({ access, kept }: AppData, id: string): Promise<KeptData | undefined> {
@@ -89,28 +86,17 @@ export async function listAllKept(access: RootAccess): Promise<AppNode["keptData
  * Lends an empty folder on the disk of the app's folder; `scratchFor` adds some on other disks. An app runs one task at a time, so
  * whatever is there at the start is left over.
  */
-export async function withScratch<T>(
-  data: AppData,
-  use: (scratch: string) => Promise<T>,
-  options: { readonly keepsLeftovers?: boolean } = {},
-): Promise<T> {
-  await cleanStores(data, options);
+export async function withScratch<T>(data: AppData, use: (scratch: string) => Promise<T>): Promise<T> {
+  await cleanStores(data);
   try {
     return await use(await createInStore(data, data.folder, "scratch"));
   } finally {
-    await cleanStores(data, options);
+    await cleanStores(data);
   }
 }
 
-export async function removeLeftovers(data: AppData): Promise<void> {
-  for (const store of await listStores(data))
-    if ((await entryKind(store, LEFTOVERS)) !== "none")
-      await removeFolder(data.access, `${store}/${LEFTOVERS}`);
-}
-
 /** Removes scratch space, and the parts of kept data that is unfinished or was discarded. */
-async function cleanStores(data: AppData, { keepsLeftovers = false } = {}): Promise<void> {
-  if (!keepsLeftovers) await removeLeftovers(data);
+async function cleanStores(data: AppData): Promise<void> {
   const { access, folder } = data;
   const journal = await readJson<{ readonly setAside: KeptLabel }>(access, activationFile(folder));
   for (const store of await listStores(data)) {

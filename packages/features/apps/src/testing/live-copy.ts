@@ -10,8 +10,6 @@ import { temporaryFolder } from "./folder-data.ts";
 interface FirstPass {
   /** Cuts the connection once the relay has read this many bytes. */
   readonly breaksAfter?: number;
-  /** Receives the bytes that were sent. */
-  readonly onEnd?: (bytes: number) => void;
 }
 
 /**
@@ -24,7 +22,7 @@ export async function copyLive(
   from: AppData,
   to: AppData,
   change: () => Promise<void> | void,
-  { breaksAfter = Number.POSITIVE_INFINITY, onEnd }: FirstPass = {},
+  { breaksAfter = Number.POSITIVE_INFINITY }: FirstPass = {},
 ): Promise<number> {
   const [clock, { signal }, relay] = [systemClock(), new AbortController(), twoPassRelay()];
   const listener = new TransferListener(
@@ -44,7 +42,6 @@ export async function copyLive(
       };
     }
     await relay(request, response);
-    if (isSent(PASSES.first)) onEnd?.(connection.bytesRead);
     if (isSent(PASSES.last)) bytes = connection.bytesRead;
   });
   const endpoint = await listener.reach(offer, signal);

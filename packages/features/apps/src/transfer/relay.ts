@@ -38,8 +38,6 @@ async function forward(from: IncomingMessage, to: ServerResponse): Promise<void>
 }
 
 export const PASSES = { first: "/first", last: "/last" } as const;
-/** Goes the other way, before the first pass: what the receiver still has from an earlier attempt. */
-export const INVENTORY = "/inventory";
 
 export interface TwoPassRelay extends TransferHandler {
   /** Resolved by the relay once the receiver has stored the first pass. */
@@ -51,9 +49,8 @@ export interface TwoPassRelay extends TransferHandler {
 /** Relays a copy of a running app's data, and then the difference. */
 export function twoPassRelay(): TwoPassRelay {
   const [copied, held] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const [first, last, inventory] = [relay(held.promise), relay(), relay()];
+  const [first, last] = [relay(held.promise), relay()];
   const handler: TransferHandler = (request, response) => {
-    if (request.url === INVENTORY) return inventory(request, response);
     if (request.url !== PASSES.last) return first(request, response);
     if (request.method === "GET") copied.resolve();
     return last(request, response);

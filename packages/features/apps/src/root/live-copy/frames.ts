@@ -10,24 +10,14 @@ const path = z.string().refine(isRelativePath);
 /** Other characters would become dots or slashes when they are turned into bytes. */
 const entry = path.refine((text) => Buffer.from(text, "latin1").toString("latin1") === text);
 const count = z.int().min(0);
-/** See `keyOf`. */
-const key = z.string().regex(/^[0-9a-f]{32}$/);
 
 const messageSchema = z.discriminatedUnion("kind", [
   // The frames up to `end` belong to this part.
   z.object({ kind: z.literal("part"), name: z.string().refine(isPartName), excluded: z.array(path) }),
-  // A piece of an archive. An empty one ends it. `file` says that one begins here that is worth keeping after a break.
-  z.object({ kind: z.literal("tar"), file: z.object({ key, path: entry }).optional() }),
-  // A large file is followed by its changed blocks, and then by its tar header. Its first bytes may be a leftover.
-  z.object({
-    kind: z.literal("large"),
-    id: count,
-    size: count,
-    key: key.optional(),
-    keptBytes: count.optional(),
-  }),
-  // Takes a file from the leftovers of an earlier attempt.
-  z.object({ kind: z.literal("resume"), key, to: entry }),
+  // A piece of an archive. An empty one ends it.
+  z.object({ kind: z.literal("tar") }),
+  // A large file is followed by its changed blocks, and then by its tar header.
+  z.object({ kind: z.literal("large"), id: count, size: count }),
   z.object({ kind: z.literal("block"), offset: count }),
   z.object({ kind: z.literal("header") }),
   // Takes a large file by its id, or an entry of the first pass by its path.

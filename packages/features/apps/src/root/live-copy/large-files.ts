@@ -21,12 +21,6 @@ interface SentFile {
   readonly tags: Buffer;
 }
 
-/** For the first pass: a file's name among the receiver's leftovers, and how much of it is there. */
-export interface Resumption {
-  readonly key: string;
-  readonly keptBytes: number;
-}
-
 const isZero = (bytes: Buffer): boolean => bytes.equals(ZEROS.subarray(0, bytes.length));
 
 export class LargeFiles {
@@ -42,7 +36,7 @@ export class LargeFiles {
   }
 
   /** Sends the blocks that the receiver lacks. It skips a file that has been replaced or cannot be opened. */
-  async send(send: Send, path: Buffer, entry: Entry, resumption?: Resumption): Promise<void> {
+  async send(send: Send, path: Buffer, entry: Entry): Promise<void> {
     if (this.idOf(entry) !== undefined) return;
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
     const file = await open(path, flags).catch(() => undefined);
@@ -50,18 +44,13 @@ export class LargeFiles {
     try {
       const found = await file.stat({ bigint: true });
       if (found.isFile() && `${found.dev}:${found.ino}` === inodeOf(entry))
-        await this.#sendBlocks(send, file, { ...entry, size: Number(found.size) }, resumption);
+        await this.#sendBlocks(send, file, { ...entry, size: Number(found.size) });
     } finally {
       await file.close();
     }
   }
 
-  async #sendBlocks(
-    send: Send,
-    file: FileHandle,
-    entry: Entry & { readonly size: number },
-    resumption: Resumption | undefined,
-  ): Promise<void> {
+  async #sendBlocks(send: Send, file: FileHandle, entry: Entry & { readonly size: number }): Promise<void> {
     const { size, stamp } = entry;
     const header = await headerOf(file);
     const xattrs =
@@ -72,12 +61,8 @@ export class LargeFiles {
     const id = earlier?.id ?? this.#count++;
     const tags = Buffer.alloc(Math.ceil(size / BLOCK_BYTES) * TAG_BYTES);
     earlier?.tags.copy(tags);
-    const keptBlocks = Math.floor(Math.min(resumption?.keptBytes ?? 0, size) / BLOCK_BYTES);
-    const keptBytes = keptBlocks * BLOCK_BYTES;
-    // No block has this checksum, so these are sent after all if the file changes.
-    tags.fill(0xff, 0, keptBlocks * TAG_BYTES);
-    await send({ kind: "large", id, size, ...(resumption && { key: resumption.key, keptBytes }) });
-    for await (const { block, offset } of blocksOf(file, keptBytes, size)) {
+    await send({ kind: "large", id, size });
+    for await (const { block, offset } of blocksOf(file, size)) {
       const known = tags.subarray((offset / BLOCK_BYTES) * TAG_BYTES).subarray(0, TAG_BYTES);
       if (isZero(known) && isZero(block)) continue;
       const tag = this.#tagOf(block);
@@ -99,13 +84,9 @@ export class LargeFiles {
 }
 
 /** Each block is valid only until the next is asked for. */
-async function* blocksOf(
-  file: FileHandle,
-  from: number,
-  size: number,
-): AsyncGenerator<{ block: Buffer; offset: number }> {
+async function* blocksOf(file: FileHandle, size: number): AsyncGenerator<{ block: Buffer; offset: number }> {
   const space = Buffer.alloc(READ_BYTES);
-  for (let start = from; start < size; start += READ_BYTES) {
+  for (let start = 0; start < size; start += READ_BYTES) {
     const read = await readFully(file, space.subarray(0, size - start), start);
     for (let at = 0; at < read.length; at += BLOCK_BYTES)
       yield { block: read.subarray(at, at + BLOCK_BYTES), offset: start + at };

@@ -24,7 +24,6 @@ export interface Listing {
 }
 
 export const inodeOf = ({ stamp }: Entry): string => stamp.slice(0, stamp.indexOf(" "));
-export const sizeOf = ({ stamp }: Entry): number => Number(stamp.split(" ")[1]);
 /** In seconds, without trailing zeros. */
 export const ctimeOf = ({ stamp }: Entry): string => (stamp.split(" ")[2] ?? "").replace(/\.?0*$/, "");
 export const pathIn = (folder: string, path: string): Buffer =>

@@ -4,17 +4,15 @@ import { constants, link, lstat, lutimes, mkdir, mkdtemp, open, realpath, rename
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { runChecked } from "@pi-controller/hosts";
-import { errorCode } from "@pi-controller/runtime";
 import { writeAndWait } from "../../transfer/bulk-streams.ts";
 import { requestTo } from "../../transfer/client.ts";
-import { INVENTORY, PASSES } from "../../transfer/relay.ts";
+import { PASSES } from "../../transfer/relay.ts";
 import type { Endpoint } from "../../transfer/transfers.ts";
 import { type AppData, flush, type Part } from "../app-data.ts";
-import { type KeptLabel, type KeptSummary, keep, removeLeftovers, withScratch } from "../kept.ts";
+import { type KeptLabel, type KeptSummary, keep, withScratch } from "../kept.ts";
 import { scratchFor } from "../stores.ts";
 import { EXACT_COPY, responseTo, transferError } from "../transfer.ts";
 import { type Frame, FrameReader } from "./frames.ts";
-import { inventoryText, Leftovers } from "./leftovers.ts";
 import { list, pathIn } from "./listing.ts";
 import { withProgram } from "./programs.ts";
 
@@ -28,7 +26,7 @@ const EXTRACT = [
 ] as const;
 
 /**
- * Receives an app's data as kept data, each part on its own disk. Only a first pass that breaks off leaves something behind.
+ * Receives an app's data as kept data, each part on its own disk. A transfer that breaks off leaves nothing behind.
  *
  * @throws MeshError
  */
@@ -39,7 +37,6 @@ export function receiveData(
   signal: AbortSignal,
 ): Promise<KeptSummary> {
   const folders = new Map<string, string>();
-  const allLeftovers: Leftovers[] = [];
   const receivePass = async (pass: keyof typeof PASSES): Promise<Part[]> => {
     const request = requestTo(endpoint, { method: "GET", path: PASSES[pass], signal }).on(
       "error",
@@ -53,10 +50,7 @@ export function receiveData(
         const { excluded, name } = next;
         const folder = folders.get(name) ?? (await scratchFor(data, name));
         folders.set(name, folder);
-        const real = await realpath(folder);
-        const leftovers = new Leftovers(data, real);
-        allLeftovers.push(leftovers);
-        await receivePart({ data, frames, leftovers, folder: real }, name, pass);
+        await receivePart({ data, frames, folder: await realpath(folder) }, name, pass);
         parts.push({ name, excluded, path: `${folder}/${pass}` });
       }
       await frames.finish();
@@ -67,41 +61,23 @@ export function receiveData(
       request.destroy();
     }
   };
-  const receiveFirstPass = async (): Promise<void> => {
-    const offer = requestTo(endpoint, { method: "PUT", path: INVENTORY, signal }).on(
-      "error",
-      () => undefined,
-    );
-    try {
-      offer.end(await inventoryText(data));
-      await receivePass("first");
-    } catch (error) {
-      if (errorCode(error) === "UNAVAILABLE") for (const each of allLeftovers) await each.keep();
-      throw error;
-    } finally {
-      offer.destroy();
-    }
-  };
-  const receive = async (): Promise<KeptSummary> => {
-    await receiveFirstPass();
-    await removeLeftovers(data);
+  return withScratch(data, async () => {
+    await receivePass("first");
     // Otherwise the disk would catch up while the app is down.
     await flush(data.access, ...folders.values());
     return keep(data, await receivePass("last"), label);
-  };
-  return withScratch(data, receive, { keepsLeftovers: true });
+  });
 }
 
 interface Arrival {
   readonly data: AppData;
   readonly frames: FrameReader;
-  readonly leftovers: Leftovers;
   /** The real path of the part's scratch folder. It has a tree for each pass, and the large files by id. */
   readonly folder: string;
 }
 
 async function receivePart(arrival: Arrival, name: string, pass: keyof typeof PASSES): Promise<void> {
-  const { folder, frames, leftovers } = arrival;
+  const { folder, frames } = arrival;
   const path = `${folder}/${pass}`;
   await mkdir(path);
   let frame = await frames.read("large", "tar");
@@ -109,35 +85,23 @@ async function receivePart(arrival: Arrival, name: string, pass: keyof typeof PA
     await receiveLarge(arrival, frame);
   const start = frame;
   await withProgram({ command: EXTRACT, folder: path }, async ({ stdin }) => {
-    for (let piece = start; piece.body.length > 0; piece = await frames.read("tar")) {
-      if (piece.file !== undefined) leftovers.noteArchived(piece.file);
+    for (let piece = start; piece.body.length > 0; piece = await frames.read("tar"))
       await writeAndWait(stdin, piece.body);
-    }
     stdin.end();
   });
-  if (pass === "first") {
-    let next = await frames.read("resume", "end");
-    for (; next.kind === "resume"; next = await frames.read("resume", "end"))
-      await leftovers.take(next.key, next.to);
-  } else if ((await reuseEntries(arrival)) !== (await list({ name, path })).digest)
+  if (pass === "first") await frames.read("end");
+  else if ((await reuseEntries(arrival)) !== (await list({ name, path })).digest)
     throw new Error(`the copy of ${name} differs from the original`);
 }
 
 async function receiveLarge(
-  { data, folder, frames, leftovers }: Arrival,
-  { id, keptBytes = 0, key, size }: Extract<Frame, { kind: "large" }>,
+  { data, folder, frames }: Arrival,
+  { id, size }: Extract<Frame, { kind: "large" }>,
 ): Promise<void> {
   const path = `${folder}/${id}`;
-  const noteArrived = (bytes: number): void => {
-    if (key !== undefined) leftovers.noteLarge(key, path, bytes);
-  };
-  if (key !== undefined && keptBytes > 0) await leftovers.takeLarge(key, path);
   const file = await open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
   let header: Buffer | undefined;
   try {
-    noteArrived(keptBytes);
-    // A leftover may end in part of a block. The sender takes that for zeros, and skips it if it has become zeros.
-    if (keptBytes > 0) await file.truncate(keptBytes);
     await file.truncate(size);
     while (header === undefined) {
       const frame = await frames.read("block", "header");
@@ -146,7 +110,6 @@ async function receiveLarge(
       else
         for (let done = 0; done < body.length;)
           done += (await file.write(body, done, body.length - done, frame.offset + done)).bytesWritten;
-      noteArrived(frame.kind === "header" ? size : frame.offset + body.length);
     }
   } finally {
     await file.close();

@@ -1,25 +1,21 @@
 // Sends an app's data while it runs, and the difference once it has stopped. It writes nothing, since the disk may be full.
 import { dirname } from "node:path";
-import { text } from "node:stream/consumers";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { BatchWriter } from "../../transfer/bulk-streams.ts";
 import { requestTo } from "../../transfer/client.ts";
-import { INVENTORY, PASSES } from "../../transfer/relay.ts";
+import { PASSES } from "../../transfer/relay.ts";
 import type { Endpoint } from "../../transfer/transfers.ts";
 import { type AppData, flush, type Part } from "../app-data.ts";
 import { EXACT_COPY, responseTo, transferError } from "../transfer.ts";
 import { encodeHead, type Send } from "./frames.ts";
 import { LargeFiles } from "./large-files.ts";
-import { type Inventory, keyOf, parseInventory } from "./leftovers.ts";
-import { changedPaths, ctimeOf, type Listing, list, pathIn, sizeOf } from "./listing.ts";
+import { changedPaths, ctimeOf, type Listing, list, pathIn } from "./listing.ts";
 import { withProgram } from "./programs.ts";
 import { filterArchive, type Member } from "./tar-filter.ts";
 
 /** Longer than a step of the file system's clock. */
 const TICK_MS = { fine: 30, coarse: 2_100 };
-/** Smaller files are sent again after a break, which keeps the inventory small. */
-const RESUMED_BYTES = 32 * 1_024;
 
 export interface SenderComponents {
   readonly clock: Clock;
@@ -42,9 +38,8 @@ export async function sendData(
 ): Promise<void> {
   const { data, requireHeld } = components;
   const sent = new Map<string, SentPart>();
-  const inventory = await fetchInventory(endpoint, signal);
   await sendPass(data, { endpoint, signal, path: PASSES.first }, async (send, part) => {
-    sent.set(part.name, await sendAll({ ...components, inventory }, send, part));
+    sent.set(part.name, await sendAll(components, send, part));
   });
   await requireHeld();
   signal.throwIfAborted();
@@ -52,18 +47,6 @@ export async function sendData(
   await sendPass(data, { endpoint, signal, path: PASSES.last }, (send, part) =>
     sendDifference(send, part, sent.get(part.name) ?? { entries: new Map(), large: new LargeFiles() }),
   );
-}
-
-async function fetchInventory(endpoint: Endpoint, signal: AbortSignal): Promise<Inventory> {
-  const request = requestTo(endpoint, { method: "GET", path: INVENTORY, signal }).on(
-    "error",
-    () => undefined,
-  );
-  try {
-    return parseInventory(await text(await responseTo(request.end())));
-  } catch (error) {
-    throw transferError(error);
-  }
 }
 
 async function sendPass(
@@ -112,31 +95,16 @@ async function requireNoWriters(data: AppData, parts: readonly Part[]): Promise<
   );
 }
 
-async function sendAll(
-  { clock, data, inventory }: SenderComponents & { readonly inventory: Inventory },
-  send: Send,
-  part: Part,
-): Promise<SentPart> {
+async function sendAll({ clock, data }: SenderComponents, send: Send, part: Part): Promise<SentPart> {
   const { entries, isCoarse } = await list(part, true);
   // From here on, every write changes a stamp. One through a memory map does so only if its page was clean.
   await sleep(clock, isCoarse ? TICK_MS.coarse : TICK_MS.fine);
   await flush(data.access, part.path);
   const sent = { entries, large: new LargeFiles() };
   const unsent = new Set<string>();
-  const resumed: { key: string; to: string }[] = [];
-  const keys = new Map<string, string>();
   for (const [path, entry] of entries) {
-    const isWorthKeeping = entry.kind === "other" && !entry.isLinked && sizeOf(entry) >= RESUMED_BYTES;
-    const key = isWorthKeeping || entry.kind === "large" ? keyOf(part.name, entry) : undefined;
-    const keptBytes = inventory.get(key ?? "") ?? 0;
-    if (key === undefined) unsent.add(path);
-    else if (entry.kind === "large")
-      await sent.large.send(send, pathIn(part.path, path), entry, { key, keptBytes });
-    else if (keptBytes === sizeOf(entry)) resumed.push({ key, to: path });
-    else {
-      unsent.add(path);
-      keys.set(path, key);
-    }
+    if (entry.kind === "large") await sent.large.send(send, pathIn(part.path, path), entry);
+    else unsent.add(path);
   }
   // The app may rename a folder, or replace it with a link. Then tar misses files whose stamps stay the same, or reads others.
   const isAsListed = ({ ctime, isFolder, path, target }: Member): boolean => {
@@ -145,8 +113,7 @@ async function sendAll(
       return false;
     return (target === undefined || !unsent.has(target)) && unsent.delete(path);
   };
-  await sendArchive(send, { folder: part.path, isLive: true, isWanted: isAsListed, keys }, [...unsent]);
-  for (const each of resumed) await send({ kind: "resume", ...each });
+  await sendArchive(send, { folder: part.path, isLive: true, isWanted: isAsListed }, [...unsent]);
   for (const [path, entry] of entries) if (unsent.has(path)) entries.set(path, { ...entry, stamp: "" });
   await send({ kind: "end" });
   return sent;
@@ -180,13 +147,11 @@ interface Archive {
   readonly folder: string;
   readonly isLive: boolean;
   readonly isWanted: (member: Member) => boolean;
-  /** By path, for the files that the receiver should keep after a break. */
-  readonly keys?: ReadonlyMap<string, string>;
 }
 
 async function sendArchive(
   send: Send,
-  { isWanted, keys, ...source }: Archive,
+  { isWanted, ...source }: Archive,
   paths: readonly string[],
 ): Promise<void> {
   const flags = [
@@ -200,17 +165,7 @@ async function sendArchive(
   ];
   await withProgram({ ...source, command: ["tar", ...EXACT_COPY, ...flags] }, async ({ stdin, stdout }) => {
     stdin.end(paths.map((path) => (path === "." ? ".\0" : `./${path}\0`)).join(""), "latin1");
-    let file: { key: string; path: string } | undefined;
-    const filter = (member: Member): boolean => {
-      if (!isWanted(member)) return false;
-      const key = keys?.get(member.path);
-      file = key === undefined ? undefined : { key, path: member.path };
-      return true;
-    };
-    for await (const chunk of filterArchive(stdout, filter)) {
-      await send({ kind: "tar", file }, chunk);
-      file = undefined;
-    }
+    for await (const chunk of filterArchive(stdout, isWanted)) await send({ kind: "tar" }, chunk);
   });
   await send({ kind: "tar" });
 }

@@ -99,7 +99,7 @@ export async function applyHome(
     ofTemplates.nodesText +
     removedBlocksText(plan) +
     endedGrantsText(plan) +
-    (await ruleWarningsText({ infos, mesh: caller, meshTimeZone }, plan)) +
+    ruleWarningsText(infos, plan) +
     deviceWarningsText(plan) +
     (await unsentAlertsText(
       listAlertChannels,

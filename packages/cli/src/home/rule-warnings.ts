@@ -1,33 +1,22 @@
-import { type Caller, plainText } from "@pi-controller/cli-kit";
+import { plainText } from "@pi-controller/cli-kit";
 import type { DeviceInfo } from "@pi-controller/device-model";
 import { asBlock, devicesOf, type RuleSpec } from "@pi-controller/rules/contract";
-import { Analysis, Year } from "@pi-controller/rules/warnings";
-import { readLocation } from "@pi-controller/schema";
+import { Analysis } from "@pi-controller/rules/warnings";
 import yaml from "yaml";
-import { locationInMesh } from "./declared.ts";
 import { type Plan, resultOf } from "./plan.ts";
 import { devices, rules } from "./sections.ts";
 
-interface Components {
-  readonly mesh: Caller;
-  readonly meshTimeZone: string | undefined;
-  /** As they will be after the plan. */
-  readonly infos: readonly DeviceInfo[];
-}
-
-/** The warnings that the file's rules will have, and other rules whose devices the plan changes. */
-export async function ruleWarningsText(
-  { infos, mesh, meshTimeZone }: Components,
-  plan: Plan,
-): Promise<string> {
+/**
+ * The warnings that the file's rules will have, and other rules whose devices the plan changes.
+ *
+ * @param infos the devices as they will be after the plan
+ */
+export function ruleWarningsText(infos: readonly DeviceInfo[], plan: Plan): string {
   const all = resultOf(plan.of(rules));
-  if (all.length === 0) return "";
   const byName = new Map(infos.map((info) => [info.name, info]));
   const deviceOf = (name: string): DeviceInfo | undefined => byName.get(name);
-  const location = readLocation(plan.location ?? (await locationInMesh(mesh)) ?? "");
-  const year = new Year({ nowMs: Date.now(), timeZone: plan.timeZone?.after ?? meshTimeZone, location });
   const analysis = new Analysis(
-    { deviceOf, year },
+    deviceOf,
     all.map(({ spec }) => spec),
   );
   const changed = new Set(plan.of(devices).saves.map(({ spec }) => spec.name));
@@ -35,7 +24,7 @@ export async function ruleWarningsText(
   for (const { place, spec } of all) {
     if (place === undefined && !devicesOf(spec).some((name) => changed.has(name))) continue;
     const label = `rule ${spec.name}${place === undefined ? "" : ` (line ${place.node.line})`}`;
-    for (const { kind, text } of await analysis.warningsOf(spec))
+    for (const { kind, text } of analysis.warningsOf(spec))
       lines.push(
         `Warning: ${label}: ${text}${kind === "could-block" ? blockAdvice(asBlock(spec, deviceOf)) : ""}`,
       );

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { findCycle } from "./cycles.ts";
 import { all, type Body, deviceOf, is, keep, set, specNamed, when } from "./testing/sample-rules.ts";
 import { HOUSE, TestHome } from "./testing/test-home.ts";
-import { Analysis, Year } from "./warnings/analysis.ts";
+import { Analysis } from "./warnings/analysis.ts";
 
 // The virtual clock does not wait for `import()`.
 await loadFormulas();
@@ -177,9 +177,8 @@ describe("a formula in a rule", () => {
     [false, keep({ ...is("pump", "on"), forSeconds: "limit * 1m" })],
     [false, keep(all({ device: "air", above: 20, hysteresis: "limit" }, { device: "air", below: 19 }))],
     [true, keep(all({ ...closed, forSeconds: "limit * 1m" }, is("door", "off")))],
-  ])("gets a warning only if no value could make it act (%#)", async (isWarned, body) => {
+  ])("gets a warning only if no value could make it act (%#)", (isWarned, body) => {
     const rule = specNamed("rule", body);
-    const year = new Year({ nowMs: 0, timeZone: "UTC", location: undefined });
-    expect((await new Analysis({ deviceOf, year }, [rule]).warningsOf(rule)).length > 0).toBe(isWarned);
+    expect(new Analysis(deviceOf, [rule]).warningsOf(rule).length > 0).toBe(isWarned);
   });
 });

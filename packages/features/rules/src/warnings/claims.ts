@@ -1,12 +1,11 @@
-// What rules want of their outputs, and which of two such claims wins. It mirrors the ranking in the devices' controllers.
-import { channelOf, type DeviceInfo, meansOn } from "@pi-controller/device-model";
+// What rules want of their outputs.
+import type { DeviceInfo } from "@pi-controller/device-model";
 import {
   type ActionOf,
   blocksOf,
   type DeviceLookup,
   isOff,
   type RuleSpec,
-  type Trigger,
   type Value,
   withWaits,
 } from "../contract/index.ts";
@@ -61,23 +60,10 @@ function isRelative({ forSeconds, overSeconds, value }: ActionOf<"set">): boolea
 
 /** The output that a claim is about in the end. */
 export function outputOf({ device }: Claim): string {
-  // A claim on one of two outputs does not defeat their thermostat.
+  // A claim on one of two outputs does not compete with their thermostat.
   return device.thermostat === undefined || device.thermostat.cooler !== undefined
     ? device.name
     : device.thermostat.output;
-}
-
-/**
- * Whether `rival` takes the effect from `claim` when both apply to the same output. Of two commands from the same device or event,
- * either may come last, so each beats the other.
- */
-export function beats(rival: Claim, claim: Claim, deviceOf: DeviceLookup): boolean {
-  if (rival.rule.name === claim.rule.name || claim.form === "block" || rival.form === "thermostat")
-    return false;
-  if (rival.form === "set")
-    return claim.form === "set" && undoes(rival, claim) && canFireAfter(rival.rule, claim.rule, deviceOf);
-  if (outlasts(claim.rule, rival)) return false;
-  return rival.form === "block" ? forbids(rival, claim) : claim.form !== "set" && outranks(rival, claim);
 }
 
 /** Whether two commands are due together, and the later one cancels the earlier. */
@@ -95,63 +81,6 @@ export function undoes(later: Claim, earlier: Claim): boolean {
     values.includes("off") &&
     values.some((value) => value === "on" || (typeof value === "number" && !isThermostat))
   );
-}
-
-function forbids(block: Claim, { device, form, value }: Claim): boolean {
-  if (device.kind === "cover") return typeof value === "number" && value !== block.value;
-  // A blocked thermostat accepts a target for later.
-  if (device.kind === "thermostat") return form === "keep" && value !== "off";
-  return value !== "off" && value !== 0;
-}
-
-/** Among standing rules, off or closed wins, and then the value that asks the most of the output. */
-function outranks(rival: Claim, { device, value }: Claim): boolean {
-  const rest = device.kind === "cover" ? 0 : "off";
-  if (value === rest || device.kind === "number" || device.kind === "servo") return false;
-  if (rival.device !== device) return device.kind === "thermostat" && rival.value === "off";
-  if (rival.value === rest) return true;
-  if (typeof value !== "number" || typeof rival.value !== "number") return false;
-  return device.thermostat?.mode === "cool" ? rival.value < value : rival.value > value;
-}
-
-/** Whether a rule can act when its own condition does not hold, as a fan does that may only run once the light is off. */
-function outlasts({ offDelaySeconds = 0, onStale }: RuleSpec, { form, rule }: Claim): boolean {
-  if (form === "block" && rule.reset === "manual") return false;
-  const blocksUnknown = form === "block" && rule.whileUnknown !== "allow";
-  const theirs = typeof rule.offDelaySeconds === "number" ? rule.offDelaySeconds : 0;
-  return (
-    typeof offDelaySeconds === "string" || offDelaySeconds > theirs || (onStale === "on" && !blocksUnknown)
-  );
-}
-
-/** Time rules fire in the order of their names; on which days both are due is left to the solver. */
-function canFireAfter(rival: RuleSpec, rule: RuleSpec, deviceOf: DeviceLookup): boolean {
-  const [theirs, own] = [rival.when, rule.when];
-  if (theirs === undefined || theirs.type !== own?.type || rule.orWhen !== undefined) return false;
-  if (theirs.type === "time" && rival.name.localeCompare(rule.name, "en") < 0) return false;
-  const filters = filtersOf(own, deviceOf);
-  return filtersOf(theirs, deviceOf).every(
-    (filter, index) => filter === undefined || filter === filters[index],
-  );
-}
-
-/** A trigger's filters, normalized for comparison. An undefined filter matches anything. */
-function filtersOf(when: Trigger, deviceOf: DeviceLookup): readonly unknown[] {
-  if (when.type === "time") return [when.at];
-  if (when.type === "event") return [when.event, when.node, when.job];
-  const { device, forSeconds = 0 } = when;
-  const named = when.type === "reading" ? when.channel : undefined;
-  const channel = channelOf(deviceOf(device), named, "trigger");
-  if (when.type === "change")
-    return [device, forSeconds, when.press ?? "", when.to && (meansOn(when.to, channel) ?? when.to)];
-  return [
-    device,
-    forSeconds,
-    channel?.name ?? named ?? "",
-    when.above,
-    when.below,
-    when.hysteresis || undefined,
-  ];
 }
 
 function standardValue(value: Value, { kind }: DeviceInfo): Value {

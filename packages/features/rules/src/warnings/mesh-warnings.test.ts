@@ -1,8 +1,7 @@
-import { expect, it, onTestFinished, vi } from "vitest";
-import { deleteRule, explainRule, listRules, previewRule } from "../contract/index.ts";
+import { expect, it } from "vitest";
+import { deleteRule, explainRule, previewRule } from "../contract/index.ts";
 import { is, keep } from "../testing/sample-rules.ts";
 import { HOUSE, TestHome } from "../testing/test-home.ts";
-import { Analysis } from "./analysis.ts";
 
 const open = is("door", "open");
 const at = { at: HOUSE };
@@ -51,13 +50,4 @@ it("does not give the range of a sensor that the user may not see", async () => 
   expect((await home.create(keep({ device: "air", above: 90 }), "kim")).warnings).toHaveLength(1);
   home.deny("ada", ({ name }) => name === "air");
   expect((await home.rule()).warnings).toBeUndefined();
-});
-
-it("does not analyse unchanged rules again", async () => {
-  const home = await homeWithConflict();
-  await home.call(listRules, {}, at);
-  const analyse = vi.spyOn(Analysis.prototype, "warningsOf");
-  onTestFinished(() => analyse.mockRestore());
-  await home.call(listRules, {}, at);
-  expect(analyse).not.toHaveBeenCalled();
 });

@@ -23,11 +23,9 @@ const ANN = { userName: "ann", password: "tomatoes-need-water-daily" };
 const MARKUP_NAME = '<img src="x"> & co';
 const DEVICES = {
   pump: { displayName: "Pump", kind: "switch", gpio: 17 },
-  heater: { displayName: "Heater", kind: "switch", gpio: 22, confirm: true },
+  heater: { displayName: "Heater", kind: "switch", gpio: 22 },
   lamp: { displayName: MARKUP_NAME, kind: "dimmer", gpio: 18 },
 };
-/** Moves the page's wall clock ten seconds ahead. */
-const LET_TIME_PASS = "{ const { now } = Date; Date.now = () => now() + 10_000; }";
 
 const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
@@ -130,7 +128,7 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
     beforeEach(async () => {
       await send("POST", "devices/pump/state", { value: "off" });
       await page.goto(peer.url);
-      await page.locator("#app [data-device=pump][value=on]").waitFor();
+      await page.locator("#app").getByRole("switch", { name: "Pump", checked: false }).waitFor();
       await page.getByRole("region", { name: "Needs attention" }).waitFor();
       commands = [];
     });
@@ -175,102 +173,28 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       await load();
     });
 
-    it("shows a tap as waiting, and sends nothing before the page has loaded", async () => {
+    it("sends nothing for an early tap, and says so until the next one", async () => {
       const load = await reopen();
+      await toggle("Heater").click();
+      await early().locator(".device-tile[aria-busy=true]").getByText("Heater").waitFor();
+      await saveScreenshot("early-tap");
+      await load();
+      const notice = page.getByRole("alert").getByText("Your tap on Heater was not sent");
+      expect(await notice.count()).toBe(1);
       await toggle("Pump").click();
-      await early().getByRole("status").getByText("Your tap on Pump waits for the page").waitFor();
-      await saveScreenshot("early-waiting");
-      expect(commands).toEqual([]);
-      await load();
-    });
-
-    it("switches once when the application has loaded, however often it was tapped", async () => {
-      const load = await reopen();
-      await toggle("Pump").dblclick();
-      await load();
       await page.getByRole("switch", { name: "Pump", checked: true }).waitFor();
       expect(commands).toEqual(["pump on"]);
-    });
-
-    it("declines a tap on a device that has been switched since the last visit", async () => {
-      const load = await reopen(() => send("POST", "devices/pump/state", { value: "on" }));
-      await page.getByRole("switch", { name: "Pump", checked: false }).click();
-      await load();
-      await page.getByRole("alert").getByText("Your tap on Pump was not sent").waitFor();
-      expect(commands).toEqual([]);
-    });
-
-    it("says that a tap was not sent if the screen goes before the application has loaded", async () => {
-      const load = await reopen();
-      await toggle("Pump").click();
-      await page.evaluate("earlyStart.screen.remove()");
-      await page.getByRole("alert").getByText("Your tap on Pump was not sent").waitFor();
-      await load();
-    });
-
-    it("takes a tap whose finger is down while the application starts", async () => {
-      const load = await reopen();
-      await toggle("Pump").hover();
-      await page.mouse.down();
-      const loaded = load();
-      await page.locator("#app .device-tile").first().waitFor({ state: "attached" });
-      await page.mouse.up();
-      await loaded;
-      await page.getByRole("switch", { name: "Pump", checked: true }).waitFor();
-      expect(commands).toEqual(["pump on"]);
+      expect(await notice.count()).toBe(0);
     });
 
     it("makes only a tile whose state has changed ignore taps for a moment", async () => {
       const load = await reopen(() => send("POST", "devices/pump/state", { value: "on" }));
       await early().waitFor();
       await page.evaluate(`void (window.ignoring = new Promise((resolve) => new MutationObserver(() =>
-        resolve([...document.querySelectorAll("[data-moved] [data-device]")].map(({ dataset }) => dataset.device))
+        resolve([...document.querySelectorAll("[data-moved] [role=switch]")].map(({ ariaLabel }) => ariaLabel))
       ).observe(document.body, { childList: true })))`);
       await load();
-      expect(await page.evaluate("ignoring")).toEqual(["pump"]);
-    });
-
-    it.each([
-      ["has always needed it", "Heater", undefined],
-      ["needs it since the last visit", "Pump", () => send("PATCH", "devices/pump", { confirm: true })],
-    ])("asks for the confirmation of a device that %s", async (_since, name, meanwhile) => {
-      const load = await reopen(meanwhile);
-      await toggle(name).click();
-      await load();
-      await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).click();
-      await send("PATCH", "devices/pump", { confirm: false });
-      expect(commands).toEqual([]);
-    });
-
-    it.each([
-      ["another display name", { displayName: "Boiler" }, { displayName: "Pump" }],
-      ["another class", { class: "heater" }, { class: null }],
-    ])("declines a tap on a device that has %s since the last visit", async (_what, change, undo) => {
-      const load = await reopen(() => send("PATCH", "devices/pump", change));
-      await toggle("Pump").click();
-      await load();
-      await send("PATCH", "devices/pump", undo);
-      await page.getByRole("alert").getByText("Your tap on Pump was not sent").waitFor();
-      expect(commands).toEqual([]);
-    });
-
-    it("declines a tap that has waited too long for the application", async () => {
-      const load = await reopen();
-      await toggle("Heater").click();
-      await page.evaluate(LET_TIME_PASS);
-      await load();
-      await page.getByRole("alert").getByText("Your tap on Heater was not sent").waitFor();
-      await saveScreenshot("not-sent");
-      expect(await page.getByRole("dialog").count()).toBe(0);
-    });
-
-    it("takes a second tap after the first has waited too long", async () => {
-      const load = await reopen();
-      await toggle("Heater").click();
-      await page.evaluate(LET_TIME_PASS);
-      await toggle("Heater").click();
-      await load();
-      await page.getByRole("dialog", { name: "Turn on Heater?" }).waitFor();
+      expect(await page.evaluate("ignoring")).toEqual(["Pump"]);
     });
 
     it("shows a slider at its old value, and disabled", async () => {
@@ -279,34 +203,21 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       await load();
     });
 
-    it("says that a tap on the emergency stop has not stopped anything yet", async () => {
-      const load = await reopen();
-      await stopButton(page).click();
-      expect(await early().getByRole("status").innerText()).toContain("Not stopped yet");
-      await load();
-    });
-
-    it("forgets the waiting taps at a tap on the emergency stop", async () => {
-      const load = await reopen();
-      await toggle("Heater").click();
-      await stopButton(page).click();
-      await load();
-      await page.getByRole("dialog", { name: "Stop all outputs?" }).waitFor();
-      expect(await page.locator("dialog").count()).toBe(1);
-    });
-
-    it("passes a tap on the emergency stop to the application", async () => {
+    it("says that a tap on the emergency stop was not sent, also once the application has loaded", async () => {
       const load = await reopen();
       await stopButton(page).click();
       await load();
-      await page.getByRole("dialog", { name: "Stop all outputs?" }).waitFor();
+      await page
+        .getByRole("alert")
+        .getByText(/Your tap on .*Stop.* was not sent/i)
+        .waitFor();
     });
 
     it("passes the focus to the application", async () => {
       const load = await reopen();
       await toggle("Pump").focus();
       await load();
-      expect(await page.locator("#app :focus").getAttribute("data-device")).toBe("pump");
+      expect(await page.locator("#app :focus").getAttribute("aria-label")).toBe("Pump");
     });
 
     it("is gone when the browser puts the page aside for its Back button", async () => {

@@ -19,7 +19,7 @@ export interface Load {
   readonly documentMs: number;
   /** Until a frame with a tile is drawn. */
   readonly shownMs: number;
-  /** Until a frame with a switch that takes a tap is drawn. On the screen that was stored on the last visit, the tap waits. */
+  /** Until a frame with an enabled switch is drawn. On the screen that was stored on the last visit, it sends nothing yet. */
   readonly liveMs: number;
   /** Until such a frame has the application's own tiles, whose values are current. */
   readonly currentMs: number;

@@ -1,15 +1,7 @@
 import { HARMLESS_PX, SETTLE_MS } from "../devices/tiles/move-guard.ts";
-import { isRecent, type WaitingTaps, warnOfUnsent } from "../start/early-taps.ts";
 
-const CONTROLS = "a, button, input";
-
-/** Finds the application's control that does the same as one of the early screen. */
-type FindTwin = (control: Element) => HTMLElement | undefined;
-
-/** Replaces the early screen with the application, and carries the focus and the waiting taps over. */
-export function swapScreens(early: HTMLElement, taps: WaitingTaps): void {
-  const controls = [...document.querySelectorAll<HTMLElement>(`#app :is(${CONTROLS})`)];
-  const twinOf: FindTwin = (control) => controls.find((each) => purposeOf(each) === purposeOf(control));
+/** Replaces the early screen with the application, and carries the focus over. */
+export function swapScreens(early: HTMLElement): void {
   const changed = changedTiles(early);
   const focused = early.querySelector<HTMLElement>(":focus");
   early.remove();
@@ -17,33 +9,22 @@ export function swapScreens(early: HTMLElement, taps: WaitingTaps): void {
     tile.toggleAttribute("data-moved", true);
     setTimeout(() => tile.removeAttribute("data-moved"), SETTLE_MS);
   }
-  if (focused !== null) {
-    const { device } = focused.dataset;
-    const sameSwitch = controls.find(({ dataset }) => device !== undefined && dataset["device"] === device);
-    (twinOf(focused) ?? sameSwitch)?.focus({ preventScroll: true });
-  }
-  replay(taps, twinOf);
+  if (focused === null) return;
+  [...document.querySelectorAll<HTMLElement>(`#app ${focused.tagName}`)]
+    .find((control) => labelOf(control) === labelOf(focused))
+    ?.focus({ preventScroll: true });
 }
 
-/** A switch has no twin if its device has been changed or removed, or has reached the wanted state. */
-function replay(taps: WaitingTaps, twinOf: FindTwin): void {
-  const unsent: Element[] = [];
-  for (const [button, tappedAt] of taps) {
-    const twin = twinOf(button);
-    const isSwitch = button.dataset["device"] !== undefined;
-    if (twin === undefined || (isSwitch && !isRecent(tappedAt))) unsent.push(button);
-    else twin.click();
-  }
-  warnOfUnsent(unsent);
+function labelOf(control: Element): string {
+  return control.getAttribute("aria-label") ?? control.textContent;
 }
 
-/** A switch's `value` is the command that it sends, so the purpose changes with the device's state. */
+/** What a tap on the control does. For a switch, that depends on its state. */
 function purposeOf(control: Element): string {
-  const attributes = ["data-identity", "value", "role", "href"].map((name) => control.getAttribute(name));
   return JSON.stringify([
-    control.tagName,
-    control.getAttribute("aria-label") ?? control.textContent,
-    attributes,
+    labelOf(control),
+    control.getAttribute("aria-checked"),
+    control.getAttribute("href"),
   ]);
 }
 

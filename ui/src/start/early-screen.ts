@@ -1,21 +1,20 @@
 import type { SessionStatus } from "@pi-controller/schema";
-import { EarlyTaps, type WaitingTaps, warnOfUnsent } from "./early-taps.ts";
 import { audienceOf, parsed, resetScreens, type StoredScreen, storedScreen } from "./stored-screens.ts";
 
 /** A hidden tab draws no frames, and a node that is down sends no data. */
 const MAX_WAIT_MS = 2000;
 /** Without the application, nothing notices that the session has ended or a device has changed. */
 const MAX_SHOWN_MS = 30_000;
+const NOTICE_MS = 10_000;
 
-/** Removes the screen, and passes the taps on to the application. */
-type Swap = (screen: HTMLElement, taps: WaitingTaps) => void;
+/** Removes the screen, and lets the application take its place. */
+type Swap = (screen: HTMLElement) => void;
 
 /** Shows the first screen of the last visit, from when the node has confirmed the session until the application has tiles. */
 export class EarlyScreen {
   /** Resolves once the screen is drawn, or will not be soon. */
   readonly drawn: Promise<void>;
 
-  readonly #taps = new EarlyTaps();
   #element: HTMLElement | undefined;
   #hasApplication = false;
 
@@ -29,7 +28,7 @@ export class EarlyScreen {
     });
   }
 
-  /** Call it when the application starts. That stays hidden until it has tiles, and no finger is down. */
+  /** Call it when the application starts. That stays hidden until it has tiles. */
   handOver(loadSwap: () => Promise<Swap>): void {
     this.#hasApplication = true;
     if (this.#element === undefined) return;
@@ -39,19 +38,17 @@ export class EarlyScreen {
       if (this.#element === undefined) return;
       const hasTiles = document.querySelector("#app .device-tile") !== null;
       const isLoading = !hasTiles && window.location.href === address && performance.now() < deadline;
-      if (isLoading || this.#taps.isTapping) {
+      if (isLoading) {
         requestAnimationFrame(() => check(swap));
         return;
       }
-      swap(this.#element, this.#taps.waiting);
+      swap(this.#element);
       this.#element = undefined;
     };
     loadSwap().then(check, () => this.remove());
   }
 
-  /** Removes the screen at once, and drops the taps that wait for the application. */
   remove(): void {
-    if (this.#element !== undefined) warnOfUnsent([...this.#taps.waiting.keys()]);
     this.#element?.remove();
     this.#element = undefined;
   }
@@ -64,13 +61,30 @@ export class EarlyScreen {
     if (this.#hasApplication || !status) return;
     if (audienceOf(status) !== audience) return resetScreens(true);
     this.#element = element;
-    this.#taps.listen(element);
+    element.addEventListener("click", declineTap);
     document.body.prepend(element);
     setTimeout(() => this.remove(), MAX_SHOWN_MS);
     // The Back button may bring this document back after a logout.
     window.addEventListener("pagehide", () => this.remove());
     await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
   }
+}
+
+/** The screen's values are old, so its buttons do nothing. The notice outlasts the screen, as nobody may take a tap for done. */
+function declineTap({ target }: Event): void {
+  const button = target instanceof Element ? target.closest("button") : null;
+  if (button === null) return;
+  button.closest(".device-tile")?.setAttribute("aria-busy", "true");
+  const label = button.getAttribute("aria-label") ?? button.textContent.trim();
+  const notice = Object.assign(document.createElement("p"), {
+    className: "early-notice",
+    textContent: `Your tap on ${label} was not sent. Tap again once the page has loaded.`,
+  });
+  notice.setAttribute("role", "alert");
+  document.querySelector("body > .early-notice")?.remove();
+  document.body.append(notice);
+  document.getElementById("app")?.addEventListener("click", () => notice.remove(), { once: true });
+  setTimeout(() => notice.remove(), NOTICE_MS);
 }
 
 function elementOf(markup: string): HTMLElement {

@@ -19,7 +19,6 @@ import { amountText, chosenValue, type Summary, summaryOf } from "../summary.ts"
 import { channelTitle, hasStepper } from "../texts.ts";
 import { CoverButtons } from "./cover-buttons.tsx";
 import { DeviceIcon } from "./device-icon.tsx";
-import { identityOf } from "./device-identity.ts";
 import { iconOf } from "./icon-choice.ts";
 import type { LastEventSource } from "./last-event-line.tsx";
 import { LevelSlider } from "./level-slider.tsx";
@@ -173,10 +172,6 @@ export function Tile({ control, device, events, href, isPlain, parts, renderNote
           type="button"
           class="device-toggle"
           aria-label={displayName}
-          // For taps on the stored copy of this markup.
-          data-device={device.name}
-          data-identity={identityOf(device)}
-          value={command}
           {...(momentary ? {} : { role: "switch", "aria-checked": isOn })}
           onClick={() => void control.send({ value: command })}
         >

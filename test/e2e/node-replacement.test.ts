@@ -134,7 +134,7 @@ it("replaces the first of two nodes, which had the only vote on locks and keeps 
   expect(await b.request("/api/v2/devices/pump")).toMatchObject({ status: 200, body: { node: newNode } });
 });
 
-it("is finished by the new node if its coordinator is killed after the revocation", async () => {
+it("is finished by repeating it at another node if its coordinator is killed after the revocation", async () => {
   const [a, old, fresh] = await startMesh(cleanup, 3);
   const [oldId, node, atA, send] = await Promise.all([
     furnishAndKill(old, fresh),
@@ -148,11 +148,9 @@ it("is finished by the new node if its coordinator is killed after the revocatio
   await a.kill("SIGKILL");
   expect(await send("GET", "signatures?lapsed=true")).not.toMatchObject({ items: [] });
 
-  const result = await waitFor("the new node has continued", async () => {
-    const replacement = (await send("GET", `replacements/${oldId}`)) as Replacement;
-    return ["done", "incomplete"].includes(replacement.state) && replacement;
-  });
-  expect.soft(openSteps(result)).toEqual([]);
+  expect(await endOf(send, oldId)).toMatchObject({ state: "interrupted" });
+  await send("POST", "replacements", { oldNode: oldId, password: a.access.password });
+  expect.soft(openSteps(await endOf(send, oldId))).toEqual([]);
   expect
     .soft(await send("GET", "rules/pump-off"))
     .toMatchObject({ runsOn: node, enabled: true, problem: null });

@@ -1,4 +1,4 @@
-// Lets a restore or a replacement act with a user's API token while that user is away.
+// Lets a restore act with a user's API token while that user is away.
 import type { Gateway, GatewayCaller } from "@pi-controller/access";
 import { type Clock, sleep } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";

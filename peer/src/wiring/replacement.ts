@@ -1,6 +1,6 @@
 // The replacement of nodes. What it moves is declared by the features, as backup parts and handovers.
 import { readClaims } from "@pi-controller/access";
-import { createApiToken, revokeNode } from "@pi-controller/access/contract";
+import { revokeNode } from "@pi-controller/access/contract";
 import { manifests } from "@pi-controller/catalog/manifests";
 import { sealedCopiesCollection, sealedCopySchema } from "@pi-controller/feature/secrets";
 import { type ReplacementFeature, type ReplacementPorts, replacementFeature } from "@pi-controller/nodes";
@@ -15,9 +15,8 @@ export function createReplacement(
   features: ReplacementPorts["features"],
 ): ReplacementFeature {
   const { gateway, security } = member;
-  const own = context(manifests.roster);
   const calls = gateway.callsFor("replacement");
-  return replacementFeature(own, {
+  return replacementFeature(context(manifests.roster), {
     features,
     auditedCalls: calls,
     sealedCopies: sealedCopiesOf(member),
@@ -25,12 +24,6 @@ export function createReplacement(
     revoke: (request, call) => calls.call(revokeNode, request, call),
     certify: (password, call) =>
       security.withAuthority(password, call, (key) => security.signCertificates(key)),
-    createToken: (request, call) => calls.call(createApiToken, request, call),
-    async callWith(token, correlationId) {
-      const { callerOfToken } = await import("../member/token-calls.ts");
-      const purpose = { userAgent: "replacement", correlationId };
-      return gateway.contextOf(await callerOfToken({ ...own, gateway }, token, purpose));
-    },
   });
 }
 

@@ -25,7 +25,7 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A value that was restored is not a command of its user":
     /^\/devices.*holiday.*\.state\.(changedBy|reason)\./,
   "The recovery acts with an API token of its own":
-    /^\/((api-tokens|logins) \.items\[|api-tokens\/)(Restore from a backup|Replacement of pi-a)\b/,
+    /^\/((api-tokens|logins) \.items\[|api-tokens\/)Restore from a backup\b/,
   "An API token names the node that made it, which has a successor now": /^\/api-tokens\b.*\.node: /,
   "Sessions end with their node": /^\/sessions |^\/logins \.items\[node\]/,
   "A join token admits nodes to the old mesh, or through the old node": /^\/join-tokens /,

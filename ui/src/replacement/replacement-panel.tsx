@@ -11,8 +11,7 @@ const stateTexts: Readonly<Record<Replacement["state"], string>> = {
   waiting: "It was revoked. Its settings are kept for a new node.",
   planned: "Its replacement is planned.",
   running: "It is being replaced. You can close this page.",
-  interrupted:
-    "Its replacement was interrupted. Nothing is lost. Continue it if the new node does not within a few minutes.",
+  interrupted: "Its replacement was interrupted. Nothing is lost. Continue it to do the remaining steps.",
   incomplete: "Some steps need your help. Continue once you have dealt with them.",
   done: "It was replaced.",
 };

@@ -13,7 +13,6 @@ const stateLabels = new Map<string, string>(Object.entries(membershipStateLabels
 
 export const manifest = defineManifest({
   name: "roster",
-  vaultSubject: "replacement tokens",
   events: {
     "cluster.node.added": meshEvent({ name: z.string(), kind: z.string() }, ({ name, kind }) =>
       info(kind === "manual" ? `was registered manually as ${name}` : `joined the mesh as ${name}`),

@@ -29,8 +29,6 @@ import {
 
 const SLOW = { timeoutMs: 120_000 };
 const POLL_MS = 500;
-/** Enough for a slow restart of the new node, which then continues. */
-const MAX_INTERRUPTION_MS = 5 * 60_000;
 
 const flags = {
   stolen: { help: "Somebody else may have the old card, so its API tokens end. Implies --keep-name" },
@@ -110,7 +108,7 @@ function confirm({ name }: Replacement, terminal: Terminal): Promise<boolean> {
   return askYesOrNo(terminal, `Replace ${plainText(name)}? This cannot be undone.`);
 }
 
-/** Prints each finished step, until the replacement has ended or stalled. */
+/** Prints each finished step, until the replacement has ended or is interrupted. */
 async function follow(
   client: Caller,
   started: Replacement,
@@ -120,7 +118,6 @@ async function follow(
   const oldNode = current.node;
   const poll = tolerateOutages(() => client.call(getReplacement, { oldNode }, SLOW), current);
   const printed = new Set<string>();
-  let ranAtMs = performance.now();
   for (;;) {
     for (const step of current.steps) {
       const line = stepText(step);
@@ -129,9 +126,7 @@ async function follow(
       printed.add(line);
       terminal.note(line);
     }
-    if (current.state === "running") ranAtMs = performance.now();
-    else if (current.state !== "interrupted" || performance.now() - ranAtMs > MAX_INTERRUPTION_MS)
-      return current;
+    if (current.state !== "running") return current;
     await sleep(POLL_MS, undefined, { signal });
     current = await poll();
   }

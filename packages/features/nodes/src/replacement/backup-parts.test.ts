@@ -1,7 +1,6 @@
 import { hash } from "node:crypto";
 import type { SignedRecord } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { NEEDS_PASSWORD } from "@pi-controller/feature/recovery";
 import { MeshError } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import * as z from "zod";
@@ -95,15 +94,9 @@ it("keeps a secret sealed in the mesh document", async () => {
   expect(record?.text.match(/.{7}hunter2/g)).toEqual(["sealed hunter2"]);
 });
 
-it("leaves only the objects with secrets to the user after an interruption", async () => {
+it("moves the objects with secrets when it is repeated after an interruption", async () => {
   const { restored, scene } = await sceneWith(NAS, PLAIN);
   await scene.interrupt("a");
-  expect(await scene.outcome()).toMatchObject({
-    state: "incomplete",
-    problems: [{ text: expect.stringContaining("only needs your password") }],
-  });
-  expect(openSteps(await scene.get())).toMatchObject([{ id: "notes/nas", problem: NEEDS_PASSWORD }]);
-  expect(restored).toEqual({ plain: "hello" });
   expect(await scene.replace()).toMatchObject({ state: "done" });
   expect(restored).toEqual({ plain: "hello", nas: "hunter2" });
 });
@@ -111,7 +104,7 @@ it("leaves only the objects with secrets to the user after an interruption", asy
 it("moves more data than a record holds, even after an interruption, and then deletes it", async () => {
   const { restored, scene } = await sceneWith(LARGE);
   await scene.interrupt("a");
-  expect(await scene.outcome()).toMatchObject({ state: "done" });
+  expect(await scene.replace()).toMatchObject({ state: "done" });
   expect(restored["large"] === LARGE.text).toBe(true);
   expect(piecesIn(scene).all()).toHaveLength(0);
 });

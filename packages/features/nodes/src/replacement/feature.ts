@@ -2,24 +2,19 @@ import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { Finding } from "@pi-controller/feature/problems";
 import { type CallContext, implement } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import * as contract from "../contract/replacement.ts";
 import type { ReplacementContext, ReplacementPorts } from "./ports.ts";
 import type { ReplacementProblems } from "./problems.ts";
 import {
   createFormerNodes,
-  DEPOSIT,
   type FormerNodes,
   formerNodesCollection,
   inspectReplacement,
   isDone,
   isUnderway,
   PROBLEM_PREFIX,
-  standBy,
-  WITHDRAW,
 } from "./records.ts";
-
-const MAX_DEPOSIT_BYTES = 8_192;
 
 export interface ReplacementFeature extends Feature {
   /** Runs a revocation, and keeps what it deletes for a later replacement. A failure to do that never stops the revocation. */
@@ -44,13 +39,7 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
   records.observe(({ inEffect }) => {
     unfinished = inEffect.filter(({ progress }) => progress && !isDone(progress)).map(({ node }) => node);
     isTakingOver = inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self);
-    if (!isTakingOver) return;
-    load().then(
-      ({ standby }) => standby.watch(),
-      (error: unknown) => context.logger.warn({ error }, "Could not watch a node's replacement"),
-    );
   });
-  keepDeposits(context);
   return {
     problems,
     procedures: [
@@ -62,7 +51,6 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
         (await load()).delete(oldNode, call),
       ),
       implement(inspectReplacement, async ({ oldNode }) => (await load()).inspect(oldNode)),
-      implement(standBy, async ({ grant }) => (await load()).standby.accept(grant)),
     ],
     services: [service, records],
     signedRecords: [records],
@@ -102,16 +90,4 @@ function problemSource(
   return {
     current: () => problems?.findings() ?? (hasRecords() ? [{ undecided: `${PROBLEM_PREFIX}*` }] : []),
   };
-}
-
-/** Keeps each node's sealed grants, which only that node can open. See `Standby`. */
-function keepDeposits({ network }: ReplacementContext): void {
-  const deposits = new Map<NodeId, Uint8Array>();
-  network.handle(DEPOSIT, async ({ from, payload }) => {
-    if (payload.length > MAX_DEPOSIT_BYTES)
-      throw new MeshError("INVALID_ARGUMENT", "The deposit is too large");
-    deposits.set(from, Uint8Array.from(payload));
-    return new Uint8Array();
-  });
-  network.handle(WITHDRAW, async ({ from }) => deposits.get(from) ?? new Uint8Array());
 }

@@ -1,8 +1,7 @@
 import type { Feature, FeatureContext, SignedRecord, SignedRecordSource } from "@pi-controller/feature";
 import type { OpenedSecret } from "@pi-controller/feature/secrets";
-import type { Vault } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
-import type { NodeId, Rule } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { FormerNodes } from "./records.ts";
 
 /** A node's sealed copy of a secret. A replacement only passes its other fields on. */
@@ -45,13 +44,6 @@ export interface ReplacementPorts {
   ) => Promise<unknown>;
   /** Certifies the nodes that are waiting for it. @throws MeshError PERMISSION_DENIED unless the caller is an admin */
   readonly certify: (password: string, call: CallContext) => Promise<void>;
-  /** Creates an API token of the caller, with which the new node can continue. */
-  readonly createToken: (
-    request: { name: string; expiresInDays: number; scope: Rule[]; password: string },
-    call: CallContext,
-  ) => Promise<{ readonly token: string }>;
-  /** @throws MeshError UNAUTHENTICATED if the token has expired or was revoked */
-  readonly callWith: (token: string, correlationId: string) => Promise<CallContext>;
 }
 
 export type ReplacementContext = Pick<
@@ -62,7 +54,6 @@ export type ReplacementContext = Pick<
   | "documents"
   | "logger"
   | "membership"
-  | "network"
   | "nodes"
   | "now"
   | "operations"
@@ -70,7 +61,7 @@ export type ReplacementContext = Pick<
   | "roster"
   | "signatures"
   | "trust"
-> & { readonly vault: Vault };
+>;
 
 export interface ReplacementComponents extends ReplacementContext, ReplacementPorts {
   readonly records: FormerNodes;

@@ -8,7 +8,7 @@ import { REPLACE_NODES } from "../contract/replacement.ts";
 import { type FormerNode, isDone, PROBLEM_PREFIX } from "./records.ts";
 import { successorsOf } from "./saved-data.ts";
 
-/** Enough for the new node to restart, and continue by itself. */
+/** A coordinator that was only cut off for a moment carries on. */
 const INTERRUPTION_GRACE_MS = 5 * 60_000;
 
 const ABOUT_REPLACEMENTS = {

@@ -89,30 +89,6 @@ export const inspectReplacement = procedure({
   at: ({ node }) => node,
 });
 
-/** Lets the new node continue one replacement in the user's name. */
-export const grantSchema = z.object({
-  oldNode: nodeIdSchema,
-  token: z.string().max(256),
-  /** Covers the settings and choices that the user has confirmed. */
-  digest: z.string().max(64),
-  correlationId: z.string().max(256),
-});
-export type Grant = z.infer<typeof grantSchema>;
-
-export const standBy = procedure({
-  name: "replacements.stand-by",
-  summary: "Have the new node continue a replacement if it is interrupted",
-  input: z.strictObject({ node: nodeIdSchema, grant: grantSchema }),
-  output: z.null(),
-  right: REPLACE_NODES,
-  effect: "write",
-  at: ({ node }) => node,
-});
-
-/** Request methods with which a node leaves its sealed grants in another's memory, and gets them back after a restart. */
-export const DEPOSIT = "replacements.deposit";
-export const WITHDRAW = "replacements.withdraw";
-
 /** Whether it has begun, and has steps that were not tried yet. */
 export function isUnderway({ progress }: FormerNode): boolean {
   return progress !== undefined && progress.coordinator !== null;

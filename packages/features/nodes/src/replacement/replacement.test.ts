@@ -1,9 +1,9 @@
 import { hash } from "node:crypto";
 import type { SignedRecord } from "@pi-controller/feature";
 import { MeshError } from "@pi-controller/schema";
-import { describe, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { deleteReplacement, planReplacement } from "../contract/index.ts";
-import { formerNodesCollection, WITHDRAW } from "./records.ts";
+import { formerNodesCollection } from "./records.ts";
 import { ALL_MOVED, BY_OLD_NODE, NEW, OLD, OLD_TOKEN, Scene, STEP_MS } from "./scene.fixture.ts";
 
 const INTERRUPTION = { text: "It was interrupted, and cannot go on by itself.", graceMs: 5 * 60_000 };
@@ -222,29 +222,16 @@ it.each([null, "node-id-b"])(
 const FINISHED = { state: "done", placed: ALL_MOVED, problems: [] };
 const STALLED = { state: "interrupted", placed: {}, problems: [INTERRUPTION] };
 
-describe.each([...killTimesMs.slice(1), 20_000, 34_000])("unattended, with a kill after %i ms", (afterMs) => {
-  it("finishes if the coordinator stays dead", async () => {
+it.each([20_000, 34_000])(
+  "starts no operation twice if it is repeated after its coordinator died at %i ms",
+  async (afterMs) => {
     const scene = await Scene.start();
     await scene.interrupt("a", afterMs);
+    await scene.begin({ newNode: undefined });
     expect(await scene.outcome()).toEqual(FINISHED);
     expect(scene.mesh.events.filter(({ type }) => type === "operation.started")).toHaveLength(1);
-  });
-
-  it.each(["a", "new"])("finishes if the coordinator %s restarts", async (name) => {
-    const scene = await Scene.start({ names: ["a", "new"] });
-    await scene.interrupt(name, afterMs);
-    await scene.mesh.start(name);
-    expect(await scene.outcome()).toEqual(FINISHED);
-  });
-
-  it("finishes if the coordinator dies while the new node restarts", async () => {
-    const scene = await Scene.start();
-    await scene.interrupt("a", afterMs);
-    scene.mesh.crash("new");
-    await scene.mesh.start("new");
-    expect(await scene.outcome()).toEqual(FINISHED);
-  });
-});
+  },
+);
 
 it("changes nothing and asks for help if its coordinator dies before the revocation", async () => {
   const scene = await Scene.start();
@@ -252,17 +239,10 @@ it("changes nothing and asks for help if its coordinator dies before the revocat
   expect(await scene.outcome()).toEqual({ ...STALLED, placed: { lamp: OLD, pump: OLD, app: OLD } });
 });
 
-it("leaves only the steps that need the password to the user", async () => {
+it("asks for help if its coordinator dies after the revocation", async () => {
   const scene = await Scene.start();
-  scene.guarded.add("pump");
   await scene.interrupt("a");
-  expect(await scene.outcome()).toEqual({
-    state: "incomplete",
-    placed: { lamp: NEW, app: NEW },
-    problems: [
-      { text: "Still to do: Restore pump. That only needs your password, which no node stores.", graceMs: 0 },
-    ],
-  });
+  expect(await scene.outcome()).toEqual(STALLED);
 });
 
 it("asks for help if the new node stays down", async () => {
@@ -271,32 +251,15 @@ it("asks for help if the new node stays down", async () => {
   expect(await scene.outcome()).toEqual(STALLED);
 });
 
-it("asks for help after all nodes have lost power, as no card has its token", async () => {
+it("is finished by repeating it after all nodes have lost power", async () => {
   const scene = await Scene.start({ names: ["a", "new"] });
   await scene.interrupt("a");
   scene.mesh.powerOff("new");
   await scene.mesh.start("a");
   await scene.mesh.start("new");
   expect(await scene.outcome()).toEqual(STALLED);
-});
-
-it("does not continue with a revoked token", async () => {
-  const scene = await Scene.start();
-  await scene.interrupt("a");
-  scene.isTokenRevoked = true;
-  expect(await scene.outcome()).toEqual(STALLED);
-});
-
-it("does not continue with settings that another user has signed since", async () => {
-  const scene = await Scene.start();
-  await scene.interrupt("a");
-  const records = scene.mesh.node("b").documents.mesh.collection(formerNodesCollection);
-  const text = (records.get(OLD) ?? expect.unreachable()).text.replace("lamp", "fan");
-  const signature = await scene.mesh
-    .caller({ user: "eve" })
-    .signIntent(hash("sha256", `former node\n${text}`), 1_000);
-  await records.put(OLD, { signature, text });
-  expect(await scene.outcome()).toEqual(STALLED);
+  await scene.begin({ newNode: undefined });
+  expect(await scene.outcome()).toEqual(FINISHED);
 });
 
 it("asks for help with a failed step until it is done", async () => {
@@ -314,27 +277,16 @@ it("has nothing undecided in a mesh without replacements", async () => {
   expect((await Scene.start()).findings).toEqual([]);
 });
 
-it("stops at a coordinator that was cut off, once the new node has taken over", async () => {
+it.each(["b", "new"])("stops at a coordinator that was cut off, once it is repeated at %s", async (at) => {
   const scene = await Scene.start();
   await scene.begin();
   await scene.mesh.clock.advance(10_000);
   scene.mesh.partition(["a"]);
+  await scene.begin({ newNode: undefined }, at);
   await scene.mesh.clock.advance(90_000);
   scene.mesh.heal();
   expect(await scene.outcome()).toEqual(FINISHED);
   expect(scene.mesh.problems.filter(({ node }) => node === "a")).toMatchObject([
     { fields: { error: { code: "ABORTED" } } },
   ]);
-});
-
-it("lets only the new node fetch its token during a replacement", async () => {
-  const scene = await Scene.start();
-  const { mesh } = scene;
-  const withdraw = (by: string): Promise<Uint8Array> =>
-    mesh.run(mesh.peer(by).network.request("node-id-b", WITHDRAW, new Uint8Array(), { timeoutMs: 1_000 }));
-  await scene.begin();
-  expect(await withdraw("new")).not.toHaveLength(0);
-  expect(await withdraw("a")).toHaveLength(0);
-  await scene.outcome();
-  expect(await withdraw("new")).toHaveLength(0);
 });

@@ -7,17 +7,8 @@ import type { Replacement, ReplacementRequest, ReplacementStep } from "../contra
 import { saveNode } from "./handovers.ts";
 import { findFormer, makePlan, type Plan, sourcesOf } from "./plan.ts";
 import type { ReplacementComponents } from "./ports.ts";
-import {
-  type FormerNode,
-  formerNodesCollection,
-  type Grant,
-  inspectReplacement,
-  isDone,
-  isLeftOver,
-  standBy,
-} from "./records.ts";
+import { type FormerNode, formerNodesCollection, inspectReplacement, isDone, isLeftOver } from "./records.ts";
 import { deleteUnsigned, storePieces } from "./saved-data.ts";
-import { grantDigest, Standby, tokenTerms } from "./standby.ts";
 import { StoredProgress } from "./stored-progress.ts";
 
 /** A node refuses a step until it has heard of the ones before, such as the revocation that frees a device's name. */
@@ -26,7 +17,6 @@ const RETRY_DELAYS_MS = [500, 1_000, 2_000, 4_000, 8_000];
 /** Starts, continues and shows replacements. Its methods throw the errors of their procedures. */
 export class Replacements implements Service {
   readonly name = "replacements";
-  readonly standby: Standby;
   readonly #components: ReplacementComponents;
   readonly #stopping = new AbortController();
   /** Those that this node coordinates, by the old node. */
@@ -34,14 +24,12 @@ export class Replacements implements Service {
 
   constructor(components: ReplacementComponents) {
     this.#components = components;
-    this.standby = new Standby(components, (former, grant) => this.#resume(former, grant));
   }
 
   async start(): Promise<void> {}
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    this.standby.stop();
   }
 
   isCoordinating(oldNode: NodeId): boolean {
@@ -70,8 +58,8 @@ export class Replacements implements Service {
     return viewOf({ ...former, progress }, "running");
   }
 
-  /** Resolves once the replacement is stored. @param password undefined if the new node continues by itself */
-  async #begin(plan: Plan, password: string | undefined): Promise<void> {
+  /** Resolves once the replacement is stored. */
+  async #begin(plan: Plan, password: string): Promise<void> {
     const { logger } = this.#components;
     const { signal } = this.#stopping;
     const { former } = plan;
@@ -84,9 +72,7 @@ export class Replacements implements Service {
       signal,
     });
     this.#runs.set(former.node, run);
-    const stored = record
-      .begin()
-      .then(() => (password === undefined ? undefined : this.#grant(plan, password)));
+    const stored = record.begin();
     void stored
       .then(() => run.run())
       .then(() => record.end(run.steps))
@@ -96,31 +82,6 @@ export class Replacements implements Service {
       })
       .finally(() => this.#runs.delete(former.node));
     await stored;
-  }
-
-  /** A failure does not stop the replacement, which then needs the user after an interruption. */
-  async #grant({ former, progress, request: { call } }: Plan, password: string): Promise<void> {
-    const { calls, createToken, logger, trust } = this.#components;
-    try {
-      const { token } = await createToken({ ...tokenTerms(former, trust.view.accessModel), password }, call);
-      const digest = grantDigest({ ...former, progress });
-      const grant = { oldNode: former.node, token, digest, correlationId: call.correlationId };
-      await calls.call(standBy, { node: progress.newNode, grant }, call);
-    } catch (error) {
-      logger.warn({ node: former.node, error }, "The new node will not be able to continue this replacement");
-    }
-  }
-
-  async #resume(former: FormerNode, { correlationId, token }: Grant): Promise<void> {
-    const { callWith, nodes, records } = this.#components;
-    const { node: oldNode } = former;
-    // Before the revocation, which needs the password, nothing has changed.
-    if (this.#runs.has(oldNode) || nodes.all().includes(oldNode)) return;
-    const call = await callWith(token, correlationId);
-    if ((await this.#view(former, call)).state !== "interrupted") return;
-    const plan = await makePlan(this.#components, { oldNode }, outlastingRequest(call));
-    const isUnchanged = plan.former === former && (await records.get(oldNode)) === former;
-    if (isUnchanged && !this.#runs.has(oldNode)) await this.#begin(plan, undefined);
   }
 
   async list(call: CallContext): Promise<Replacement[]> {

@@ -2,7 +2,7 @@ import "./problems.ts";
 import "./replacements.ts";
 import type { Feature } from "@pi-controller/feature";
 import { type Finding, isProblem } from "@pi-controller/feature/problems";
-import { type Handover, requirePassword } from "@pi-controller/feature/recovery";
+import type { Handover } from "@pi-controller/feature/recovery";
 import { TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { manifest } from "@pi-controller/roster/manifest";
 import { sleep } from "@pi-controller/runtime";
@@ -18,7 +18,6 @@ export const NEW = "node-id-new";
 export const OLD_TOKEN = "old-token";
 /** A signature that was made through the old node. */
 export const BY_OLD_NODE = "signed at old";
-const TOKEN = "pic_secret";
 export const STEP_MS = 1_000;
 export const ALL_MOVED = { lamp: NEW, pump: NEW, app: NEW };
 
@@ -33,8 +32,6 @@ export class Scene {
     ["app", OLD],
   ]);
   readonly broken = new Set<string>();
-  /** The objects whose steps need the password. */
-  readonly guarded = new Set<string>();
   /** Further features of each node. */
   readonly features: Feature[] = [];
   /** The old node's sealed copies, which its revocation deletes. */
@@ -45,7 +42,6 @@ export class Scene {
   /** The origin of all other signatures. */
   login = { node: "node-id-a", cred: "session" };
   #requestedNames = ["new.local"];
-  isTokenRevoked = false;
   readonly mesh: TestMesh<typeof manifest, { replacement: ReplacementFeature }>;
 
   constructor(options: { readonly syncsDocuments?: boolean }) {
@@ -122,7 +118,6 @@ export class Scene {
   }
 
   #featureOf(context: ReplacementContext): ReplacementFeature {
-    const { guarded } = this;
     const place = async (name: string, node: string): Promise<void> => {
       await sleep(context.clock, STEP_MS / 2);
       if (this.broken.has(name)) throw new MeshError("FAILED_PRECONDITION", "Its pin is taken");
@@ -135,7 +130,7 @@ export class Scene {
       name: "things",
       schema: z.array(z.string()),
       save: () => [...this.places.keys()],
-      tasks: ({ call, newNode: node, password }, saved = []) =>
+      tasks: ({ call, newNode: node }, saved = []) =>
         saved
           .filter((key) => this.places.get(key) !== node)
           .map((key) => ({
@@ -143,7 +138,6 @@ export class Scene {
             title: `Restore ${key}`,
             subject: key,
             async run() {
-              if (guarded.has(key)) requirePassword({ password });
               if (key !== "app") return place(key, node);
               const access = { verb: "update", resource: "nodes" } as const;
               return (
@@ -213,11 +207,6 @@ export class Scene {
         idOf: async (_, { key }) => key,
         list: async () => [{ id: "holiday", description: "Flag holiday", verified: true }],
         renew: async (id) => void this.renewed.push(id),
-      },
-      createToken: async () => ({ token: TOKEN }),
-      callWith: async (token) => {
-        if (token !== TOKEN || this.isTokenRevoked) throw new MeshError("UNAUTHENTICATED", "Not valid");
-        return this.mesh.caller({ at: nodes.self });
       },
       revoke: async (request) => {
         await sleep(clock, STEP_MS / 2);

@@ -16,9 +16,10 @@ export function forgetRevoked(
   { documents, logger, nodes, trust }: ForgetRevokedComponents,
   self: NodeId,
 ): Service {
+  const entries = documents.mesh.collection(nodesCollection);
   const forget = () => {
     const { members, revocations } = trust.view;
-    for (const { id, kind } of documents.mesh.collection(nodesCollection).all()) {
+    for (const { id, kind } of entries.all()) {
       // A node never removes itself, because it would register again while it runs. The others remove it.
       if (kind !== "peer" || id === self || members.has(id) || !revocations.has(id)) continue;
       nodes.forget(id, { correlationId: `revoked-${id.slice(-16)}` }).catch((error: unknown) => {
@@ -27,7 +28,8 @@ export function forgetRevoked(
     }
   };
   return backgroundService("forget revoked", (subscriptions) => {
-    subscriptions.add(trust.observe(forget));
+    // A node that has yet to hear of the revocation writes the entry back.
+    subscriptions.add(trust.observe(forget), entries.observe(forget));
     forget();
   });
 }

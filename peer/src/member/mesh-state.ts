@@ -37,6 +37,7 @@ import {
 import {
   type ClockMachine,
   createTrustNews,
+  isNameCertified,
   type NodeKey,
   TimeConfirmation,
   type Trust,
@@ -313,6 +314,7 @@ function membersOf(trust: Trust): MembersPort {
   return {
     has: (id) => trust.view.members.has(id),
     all: () => [...trust.view.members.keys()],
+    isCertified: (id, name) => isNameCertified(trust.view, id, name),
     observe: (listener) => trust.observe(() => listener()),
   };
 }

@@ -16,7 +16,7 @@ export function namingInForce({ displayName, labelTexts, labels, name }: NamedNo
 }
 
 export interface NodeDirectoryComponents extends SignedEntriesComponents {
-  readonly members: Pick<MembersPort, "has" | "observe">;
+  readonly members: Pick<MembersPort, "has" | "isCertified" | "observe">;
   readonly logger: Logger;
   /** Without it, this node has only the document's copy of its entry after a restart. */
   readonly ownEntryFile?: OwnEntryFile | undefined;
@@ -28,7 +28,7 @@ export class NodeDirectory {
   readonly #components: NodeDirectoryComponents;
   readonly #changed: Emitter<void>;
   #edits: EditsPort | undefined;
-  /** Whether several nodes want one name. Which of them gets it depends on who is a member. */
+  /** Whether several nodes want one name. Which of them gets it depends on who is a member, and on their certificates. */
   #hasNamesakes = false;
   #nodes: ReadonlyMap<NodeId, NamedNode> | undefined;
 
@@ -45,7 +45,7 @@ export class NodeDirectory {
       });
     }
     members.observe(() => {
-      if (this.#hasNamesakes) this.#invalidate();
+      if (this.entries.updateDisplaced() || this.#hasNamesakes) this.#invalidate();
     });
   }
 
@@ -110,28 +110,49 @@ export class NodeDirectory {
     const published = this.#components.documents.mesh.collection(nodesCollection).all();
     const displaced = this.entries.displaced().map(({ record }) => record);
     const ids = new Set([...published, ...displaced].map(({ id }) => id));
-    const ranked = [...ids].flatMap((id) => this.#read(id) ?? []);
+    const nodes = [...ids].flatMap((id) => this.#read(id) ?? []);
+    const byName = Map.groupBy(nodes, ({ name }) => name);
+    const ranked = nodes.map((node) => ({
+      node,
+      rank: this.#rankOf(node, byName.get(node.name)?.length !== 1),
+    }));
     const taken = new Set<string>();
-    this.#hasNamesakes = new Set(ranked.map(({ node }) => node.name)).size < ranked.length;
+    this.#hasNamesakes = byName.size < nodes.length;
     for (const { node } of ranked.toSorted((one, other) => (one.rank < other.rank ? -1 : 1))) {
       node.name = uniqueNodeName(node.name, node.id, taken);
       taken.add(node.name);
     }
-    this.#nodes = new Map(ranked.map(({ node }) => [node.id, node]));
+    this.#nodes = new Map(nodes.map((node) => [node.id, node]));
     return this.#nodes;
   }
 
-  /** @returns `rank` puts names that a user has signed first, then those of members, then older entries, and those of an unset clock last */
-  #read(id: NodeId): { readonly node: NamedNode; readonly rank: string } | undefined {
+  /**
+   * Puts names that a user has signed first, then those of members, then certified ones, then older entries, and those of an unset clock last.
+   * A member chooses its entry's age itself, so only the certificate keeps it from taking another node's name.
+   *
+   * @param isContested certificates are slow to parse, so only those of namesakes are read
+   */
+  #rankOf({ createdAt, id, name }: NamedNode, isContested: boolean): string {
+    const { members } = this.#components;
+    const merits = [
+      this.#edits?.find(id)?.isNameSigned,
+      members.has(id),
+      isContested && members.isCertified?.(id, name),
+      createdAt >= EARLIEST_TIME,
+    ];
+    return `${merits.map((merit) => (merit === true ? 0 : 1)).join("")} ${createdAt} ${id}`;
+  }
+
+  #read(id: NodeId): NamedNode | undefined {
     const entry = this.entries.get(id);
     if (entry === undefined) return undefined;
-    const { createdAt, name, updatedAt } = entry.record;
+    const { name, updatedAt } = entry.record;
     const edited = this.#edits?.find(id);
     const { displayName, labels: typed } = edited ?? namingOf(entry);
     // Concurrent edits can add up to more than the limit.
     const fitting = Object.fromEntries(Object.entries(typed).slice(0, MAX_LABELS));
     const { labels, texts } = splitLabels(fitting, entry.display?.labels);
-    const node = {
+    return {
       ...entry.record,
       name: edited?.name ?? name,
       labels,
@@ -139,8 +160,5 @@ export class NodeDirectory {
       ...(displayName !== undefined && { displayName }),
       ...(Object.keys(texts).length > 0 && { labelTexts: texts }),
     };
-    const isMember = this.#components.members.has(id);
-    const flags = [edited?.isNameSigned !== true, !isMember, createdAt < EARLIEST_TIME].map(Number).join("");
-    return { node, rank: `${flags} ${createdAt} ${id}` };
   }
 }

@@ -64,6 +64,30 @@ it("a node that joins later gets the signed entry that a member has deleted", as
   expect(labelsAt(late)).toEqual(LAB);
 });
 
+it("a revoked node's name is free, although its entry's deletion arrived before the revocation", async () => {
+  const { fixture, other } = await start();
+  fixture.hub.kill(SHED);
+  await fixture.finish(other.documents.mesh.transact((transaction) => deleteEntry(transaction, SHED)));
+  expect(other.names()).toContain("shed");
+  fixture.members.revoke(SHED);
+  await fixture.run(SETTLE_MS);
+  expect(() => other.nodes.requireFreeName("shed")).not.toThrow();
+});
+
+it("a node writes back another node's entry ever more slowly if a member keeps deleting it", async () => {
+  const { fixture, other } = await start();
+  fixture.hub.kill(SHED);
+  const entries = other.documents.mesh.collection(nodesCollection);
+  let writes = 0;
+  for (let second = 0; second < 60; second++) {
+    await fixture.finish(other.documents.mesh.transact((transaction) => deleteEntry(transaction, SHED)));
+    await fixture.run(1_000);
+    if (entries.get(SHED) !== undefined) writes++;
+  }
+  expect(writes).toBeGreaterThan(1);
+  expect(writes).toBeLessThan(10);
+});
+
 it("a member cannot bring back an entry that its node has replaced", async () => {
   const { fixture, other, shed } = await start();
   const { mesh } = other.documents;
@@ -85,6 +109,18 @@ it.each(["manual", "peer"] as const)(
     expect(other.nodes.get(SHED).value.name).toBe("shed");
   },
 );
+
+it("an older member does not take a name that is certified to another node", async () => {
+  const { fixture, other, shed } = await start();
+  fixture.members.certify(SHED, "shed");
+  const { entries } = other.directory;
+  const { record } = entries.get(OTHER) ?? expect.fail("No entry");
+  const entry = entries.sign({ record: { ...record, name: "shed", createdAt: "2025-01-01T00:00:00Z" } });
+  await fixture.finish(other.documents.mesh.transact((transaction) => putEntry(transaction, entry)));
+  await fixture.run(SETTLE_MS);
+  expect(shed.names()).toEqual(["shed", "shed-other"]);
+  expect(shed.nodes.get(SHED).value.name).toBe("shed");
+});
 
 it("an upgraded node takes changes of its entry only until the last node is upgraded", async () => {
   const fixture = new Fixture();

@@ -8,6 +8,8 @@ import type { manifest } from "./manifest.ts";
 export interface MembersPort {
   has(id: NodeId): boolean;
   all(): readonly NodeId[];
+  /** Whether the authority has certified a node name to that member, which then keeps it. */
+  isCertified?(id: NodeId, name: string): boolean;
   observe(listener: () => void): Unsubscribe;
 }
 

@@ -3,9 +3,12 @@ import type { Documents, Transaction } from "@pi-controller/document";
 import type { Network } from "@pi-controller/mesh";
 import {
   abortable,
+  backoffMs,
   type Clock,
   type Logger,
+  type Random,
   type Service,
+  SingleTimer,
   Subscriptions,
   unlessLate,
 } from "@pi-controller/runtime";
@@ -42,6 +45,11 @@ const WAIT_FOR_ROSTER_MS = 7_000;
 /** How long a new peer lets its entry change while a machine is registered, because it may be the one that was set up. */
 const WAIT_FOR_MERGE_MS = 30_000;
 
+/** Every node could write back another node's entry. The first to do so spares the others, and a member that keeps changing it wears out no card. */
+const PUT_BACK = { initialMs: 2_000, maximumMs: 60_000, jitterFraction: 0.8 };
+/** The backoff resets after this long without an entry to write back. */
+const QUIET_MS = 120_000;
+
 export interface SelfRegistrationComponents {
   readonly network: Pick<Network, "self" | "status" | "observe">;
   readonly documents: Pick<Documents, "mesh" | "own" | "synced">;
@@ -49,6 +57,7 @@ export interface SelfRegistrationComponents {
   readonly events: EventsPort;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly random: Random;
   readonly board: () => Promise<Board>;
 }
 
@@ -81,6 +90,9 @@ class SelfRegistration implements Service {
   readonly #options: SelfRegistrationOptions;
   readonly #subscriptions = new Subscriptions();
   readonly #stopped = new AbortController();
+  readonly #putBackTimer: SingleTimer;
+  /** How many rounds of writing back have followed each other, and when the last one began, by the monotonic clock. */
+  #putBacks = { count: 0, lastMs: 0 };
   #queue: Promise<void> = Promise.resolve();
   /** Whether a correction is queued. One is enough, however many changes arrive before it runs. */
   #isScheduled = false;
@@ -94,6 +106,7 @@ class SelfRegistration implements Service {
   constructor(components: SelfRegistrationComponents, options: SelfRegistrationOptions) {
     this.#components = components;
     this.#options = options;
+    this.#putBackTimer = new SingleTimer(components.clock, () => this.#enqueue(() => this.#putBack()));
   }
 
   async start(): Promise<void> {
@@ -122,6 +135,7 @@ class SelfRegistration implements Service {
   async stop(): Promise<void> {
     this.#subscriptions.end();
     this.#stopped.abort();
+    this.#putBackTimer.cancel();
     await this.#queue;
   }
 
@@ -179,6 +193,7 @@ class SelfRegistration implements Service {
   async #correct(): Promise<void> {
     const { directory, documents, events, logger, network } = this.#components;
     const { entries } = directory;
+    this.#schedulePutBack();
     // One transaction, so that a node that adds itself is never listed without its addresses.
     const { entry, isAdded, isFinal } = await documents.mesh.transact((transaction) => {
       this.#announce(transaction);
@@ -187,8 +202,8 @@ class SelfRegistration implements Service {
         entries.signedBy(network.self) ?? this.#withFirstLabels(found ?? this.#newEntry(transaction));
       const isFinal = this.#isEntryFinal(transaction);
       const wanted = isFinal ? entries.sign(own) : own;
-      for (const each of entries.displaced()) putEntry(transaction, each);
-      if (!this.#hasSigned()) putEntry(transaction, wanted);
+      const isDisplaced = entries.displaced().includes(own);
+      if (isDisplaced || !this.#hasSigned()) putEntry(transaction, wanted);
       return { entry: wanted, isAdded: found === undefined, isFinal };
     });
     if (isAdded) {
@@ -197,6 +212,23 @@ class SelfRegistration implements Service {
       events.emit("cluster.node.added", { node: id, data: { name, kind } });
     }
     if (isFinal) await directory.saveOwn(entry);
+  }
+
+  #schedulePutBack(): void {
+    const { clock, directory, network, random } = this.#components;
+    const isNeeded = directory.entries.displaced().some(({ record }) => record.id !== network.self);
+    if (!isNeeded || this.#putBackTimer.isSet) return;
+    const { count, lastMs } = this.#putBacks;
+    const nowMs = clock.monotonic();
+    this.#putBacks = { count: nowMs - lastMs > QUIET_MS ? 1 : count + 1, lastMs: nowMs };
+    this.#putBackTimer.set(backoffMs(this.#putBacks.count, PUT_BACK, random));
+  }
+
+  async #putBack(): Promise<void> {
+    const { directory, documents } = this.#components;
+    await documents.mesh.transact((transaction) => {
+      for (const entry of directory.entries.displaced()) putEntry(transaction, entry);
+    });
   }
 
   /** In 0.4.0 and earlier, an edit changed the entry itself. One may still arrive while any node has such a release. */

@@ -57,6 +57,13 @@ export class SignedEntries {
     else this.#displaced.add(id);
   }
 
+  /** Call it whenever the members have changed, since an entry's deletion may arrive before its node's revocation. @returns whether an entry may have changed */
+  updateDisplaced(): boolean {
+    const ids = [...this.#displaced];
+    for (const id of ids) this.update(id);
+    return ids.length > 0;
+  }
+
   /** Signs this node's next entry. It takes effect once the document has it. */
   sign({ display, record }: Entry): Entry {
     const { id } = record;
@@ -95,6 +102,7 @@ export class SignedEntries {
   }
 }
 
+/** Nodes verify the fields that they know, so signing one more takes a new protocol number. */
 function bytesOf({ display, record }: Entry, version: number): Uint8Array {
   return Buffer.from(`${DOMAIN}\n${canonicalJson({ record, display: display ?? null, version })}`);
 }

@@ -4,6 +4,7 @@ export {
   createRoot,
   firstCertificate,
   inheritedNames,
+  isNameCertified,
   rootIssuer,
   waitingRequests,
 } from "./certificates/certificate-authority.ts";

@@ -51,6 +51,7 @@ export type FixturePeer = Awaited<ReturnType<typeof startPeer>>;
 /** The admitted members, shared by all peers of a fixture. */
 class Members implements MembersPort {
   readonly #ids = new Set<NodeId>();
+  readonly #certified = new Map<NodeId, string>();
   readonly #changed = new Emitter<void>((error) => {
     throw error;
   });
@@ -69,6 +70,15 @@ class Members implements MembersPort {
 
   admit(id: NodeId): void {
     this.#ids.add(id);
+    this.#changed.emit();
+  }
+
+  isCertified(id: NodeId, name: string): boolean {
+    return this.#certified.get(id) === name;
+  }
+
+  certify(id: NodeId, name: string): void {
+    this.#certified.set(id, name);
     this.#changed.emit();
   }
 
@@ -165,6 +175,7 @@ async function startPeer(
     id,
     network,
     nodes,
+    directory,
     documents,
     metrics,
     addressBook,

@@ -234,6 +234,11 @@ export function claimsOf(view: TrustView, nodeName: AuthorityComponents["nodeNam
   }));
 }
 
+/** Whether a member's certificate has a node name's host name. */
+export function isNameCertified(view: TrustView, node: NodeId, name: string): boolean {
+  return certifiedNames(view.certificates.get(node)).dnsNames.includes(`${name}.local`);
+}
+
 /** A cache, because parsing the certificates of a thousand nodes takes a Pi a second. */
 const parsedNames = new WeakMap<StatementOf<"certificate">, CertificateNames>();
 

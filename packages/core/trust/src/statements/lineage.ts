@@ -33,7 +33,7 @@ export type StatementLineage = z.infer<typeof statementLineageSchema>;
 
 /** A lineage names this many writers, and as many nodes: about 1 kB for each. */
 const MAX_WRITERS = 32;
-/** A writer starts with the end of its node's id, and this. */
+/** Separates a writer's node from its run. */
 const NODE_END = ".";
 const NODE_CHARACTERS = 5;
 

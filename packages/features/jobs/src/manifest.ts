@@ -100,14 +100,6 @@ export const manifest = defineManifest({
       whenFull: "refuse",
       isSealed: true,
     },
-    /** The key with which this node encrypts its jobs' directories for backups. */
-    directoryKey: {
-      name: "job-directory-key",
-      backup: { part: "job-directories" },
-      ifLost: "the next backup gets a new key, and earlier ones have their own copy",
-      whenFull: "refuse",
-      isSealed: true,
-    },
   },
   vaultSubject: "job secrets",
 });

@@ -10,6 +10,7 @@ export {
   sealedCopySchema,
 } from "./sealed-copy.ts";
 export { dataKeyOf, openData, type SealedData, sealData, sealedDataSchema } from "./sealed-data.ts";
+export { Sealer, type SealerContext } from "./sealer.ts";
 export {
   type Candidate,
   digestOfSecret,
@@ -18,4 +19,4 @@ export {
   type Placement,
   secretsFormat,
 } from "./secret.ts";
-export { Secrets, type SecretsContext, type SecretsFile } from "./secrets.ts";
+export { Secrets, type SecretsContext } from "./secrets.ts";

@@ -12,7 +12,7 @@ const PURPOSE = "escrowed data";
 export const sealedDataSchema = z.object({ keyDigest: sha256Schema, ciphertext: z.string() });
 export type SealedData = z.infer<typeof sealedDataSchema>;
 
-/** @param secret random text that `Secrets` keeps. @returns a key for `sealData`, which its `sealedAs` has to give */
+/** @param secret random text. @returns a key for `sealData`, of which the backup needs a sealed copy */
 export function dataKeyOf(secret: string): Plaintext {
   const content = deriveKey(Buffer.from(secret), PURPOSE);
   return { digest: hash("sha256", content), content };

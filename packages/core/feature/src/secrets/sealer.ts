@@ -20,7 +20,7 @@ interface SealerOptions {
   readonly plaintexts: () => Promise<readonly Plaintext[]>;
 }
 
-/** The step of `Secrets` that keeps this node's sealed copies up to date. It runs apart from the offers, which wait for other nodes. */
+/** Keeps this node's sealed copies for one backup part up to date. `Secrets` has one, and a secret that stays on its node needs no more. */
 export class Sealer implements Service {
   readonly name: string;
   readonly #context: SealerContext;
@@ -32,12 +32,12 @@ export class Sealer implements Service {
   #hasCopies = false;
 
   constructor(context: SealerContext, options: SealerOptions) {
-    this.name = `sealed copies of ${options.part}`;
+    this.name = `secrets of ${options.part}`;
     this.#context = context;
     this.#options = options;
     this.#reconciler = new Reconciler(context, {
       pass: () => this.#reconcile(),
-      failureMessage: `Could not publish the ${this.name}`,
+      failureMessage: `Could not publish sealed copies of the ${this.name}`,
       retry: RETRY,
     });
   }
@@ -55,6 +55,7 @@ export class Sealer implements Service {
     await this.#reconciler.settled();
   }
 
+  /** Call it when the result of `plaintexts` may have changed. */
   update(): void {
     this.#reconciler.trigger();
   }

@@ -28,15 +28,13 @@ import {
 export type SecretsContext = SealerContext &
   Pick<MeshContext, "caughtUp" | "membership" | "network" | "trust">;
 
-export type SecretsFile = Pick<StateMap<KeptSecret>, "all" | "isUnreadable" | "load" | "onReadable" | "set">;
-
 export interface SecretsOptions {
   /** Names its requests and receipts. */
   readonly name: string;
   /** The backup part that names its digests, if that has another name. */
   readonly part?: string | undefined;
   /** Sealed, in `secretsFormat`. */
-  readonly file: SecretsFile;
+  readonly file: Pick<StateMap<KeptSecret>, "all" | "isUnreadable" | "load" | "onReadable" | "set">;
   readonly placementOf: PlacementOf;
   /** Brings the records behind `placementOf` up to date. It is not called on a node without secrets. */
   readonly prepare?: () => Promise<unknown>;

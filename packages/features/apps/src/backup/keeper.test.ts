@@ -53,9 +53,7 @@ async function start() {
   const disk = new MemoryDisk();
   async function keeperWith(passwords: "lost" | "passwords"): Promise<Keeper> {
     const state = memoryState(manifest, passwords === "lost" ? new MemoryDisk() : disk);
-    // Several of them run on one node, which can serve each request only once.
-    const network = { ...context.network, handle: () => () => {} };
-    const kept = new RepositoryPasswords({ ...context, network, state });
+    const kept = new RepositoryPasswords({ ...context, state });
     await kept.start();
     return new Keeper({ ...components, passwords: kept }, { folder: "" });
   }

@@ -74,6 +74,19 @@ it("gives a node's successor a directory that is larger than a call", async () =
   expect(readFileSync(fileOf("pi-c", "camera")).equals(photo)).toBe(true);
 });
 
+it("encrypts the files with another key once the emergency kit is replaced", async () => {
+  const { differencesOf, mesh, save, write } = await createMesh();
+  write("sync", "token");
+  await save();
+  const secrets = openedAt(mesh.node("pi-b"));
+  mesh.peer("pi-b").recoveryKeys.replaceKit("second kit");
+  const saved = await save();
+  expect(await differencesOf(saved, { secrets })).toMatchObject([
+    { problem: expect.stringContaining("lacks the key") },
+  ]);
+  expect(await differencesOf(saved)).toEqual([expect.not.objectContaining({ problem: expect.anything() })]);
+});
+
 it("opens the files only with the key that their node has sealed", async () => {
   const { differencesOf, mesh, part, save, write } = await createMesh();
   write("sync", "token");

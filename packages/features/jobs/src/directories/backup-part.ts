@@ -1,4 +1,4 @@
-// Jobs' directories in backups. They may contain secrets, so each node encrypts its own, with a key that `Secrets` keeps.
+// Jobs' directories in backups. They may contain secrets, so each node encrypts its own, with a key that it seals to the emergency kit.
 import { defineCollection } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";

@@ -1,11 +1,11 @@
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
-import { dataKeyOf, Secrets, secretsFormat } from "@pi-controller/feature/secrets";
 import { serveMethod } from "@pi-controller/mesh";
 import { implement } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import type { manifest } from "../manifest.ts";
 import type { DirectoriesPort } from "../ports.ts";
+import { ArchiveKeys } from "./archive-keys.ts";
 import {
   archiveMethod,
   directoriesBackupPart,
@@ -43,17 +43,12 @@ export function directoriesFeature(context: Context): Parts & { readonly port: D
 }
 
 function directoryBackups(context: Context, directories: () => Promise<JobDirectories>): Parts {
-  const { network, state } = context;
-  const secrets = new Secrets(context, {
-    name: "job-directories",
-    file: state.open("directoryKey", secretsFormat),
-    placementOf: ({ isHeld }) => (isHeld ? { copies: 0, isUsedHere: true } : undefined),
-    sealedAs: ({ text }) => [dataKeyOf(text)],
-  });
+  const { network } = context;
+  const keys = new ArchiveKeys(context);
   let loading: Promise<OwnArchives> | undefined;
   const own = (): Promise<OwnArchives> =>
     (loading ??= import("./own-archives.ts").then(
-      async ({ OwnArchives }) => new OwnArchives({ ...context, directories: await directories(), secrets }),
+      async ({ OwnArchives }) => new OwnArchives({ ...context, directories: await directories(), keys }),
     ));
   const part: BackupPart<SavedDirectory[]> = {
     ...directoriesBackupPart(context),
@@ -69,7 +64,7 @@ function directoryBackups(context: Context, directories: () => Promise<JobDirect
     backupParts: [part],
     procedures: [implement(restoreAtNode, async (input) => (await own()).receive(input))],
     services: [
-      secrets,
+      keys.sealer,
       backgroundService("job directories for backups", (subscriptions) =>
         subscriptions.add(
           serveMethod(network, usedMethod, async () => (await own()).used()),

@@ -1,25 +1,18 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { FeatureContext } from "@pi-controller/feature";
-import {
-  dataKeyOf,
-  newSalt,
-  type Plaintext,
-  type SealedData,
-  type Secrets,
-  sealData,
-} from "@pi-controller/feature/secrets";
+import { type SealedData, sealData } from "@pi-controller/feature/secrets";
 import { RateLimiter, SerialQueue } from "@pi-controller/runtime";
 import { type NodeId, requireNoWait } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { manifest } from "../manifest.ts";
+import type { ArchiveKeys } from "./archive-keys.ts";
 import type { restoreAtNode } from "./backup-part.ts";
 import type { JobDirectories } from "./job-directories.ts";
 
 export interface OwnArchivesComponents extends Pick<FeatureContext<typeof manifest>, "clock" | "paths"> {
   readonly directories: Pick<JobDirectories, "pack" | "restore" | "used">;
-  /** Keeps the one key of all archives. */
-  readonly secrets: Pick<Secrets, "all" | "keep" | "load">;
+  readonly keys: Pick<ArchiveKeys, "current">;
 }
 
 /** Hands out this node's job directories for backups, and takes them back. */
@@ -39,11 +32,11 @@ export class OwnArchives {
 
   /** @returns null if the directory is too large. @throws MeshError RESOURCE_EXHAUSTED; as `DirectoryStore.pack` */
   async pack(key: string, askedBy: NodeId): Promise<SealedData | null> {
-    const { clock, directories } = this.#components;
+    const { clock, directories, keys } = this.#components;
     requireNoWait(this.#limiter.take(askedBy, clock.monotonic()), "Too many requests for jobs' directories");
     return this.#packing.run(async () => {
       const archive = await directories.pack(key);
-      return archive === null ? null : sealData(await this.#key(), Buffer.from(archive, "base64"));
+      return archive === null ? null : sealData(keys.current(), Buffer.from(archive, "base64"));
     });
   }
 
@@ -60,14 +53,5 @@ export class OwnArchives {
       await rm(path, { force: true });
     }
     return null;
-  }
-
-  async #key(): Promise<Plaintext> {
-    const { secrets } = this.#components;
-    await secrets.load();
-    const kept = secrets.all()[0]?.[1].text;
-    const text = kept ?? newSalt();
-    if (kept === undefined) await secrets.keep({ text });
-    return dataKeyOf(text);
   }
 }

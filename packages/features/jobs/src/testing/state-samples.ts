@@ -1,7 +1,4 @@
 import { type StateSamples, secretsSample } from "@pi-controller/feature/testing";
 import type { manifest } from "../manifest.ts";
 
-export const stateSamples: StateSamples<typeof manifest> = {
-  secrets: secretsSample,
-  directoryKey: secretsSample,
-};
+export const stateSamples: StateSamples<typeof manifest> = { secrets: secretsSample };

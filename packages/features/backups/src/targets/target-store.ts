@@ -130,6 +130,7 @@ export class TargetStore {
     const { log } = this.resources;
     await log.adopt();
     if (this.resources.find(id) !== undefined) return this.resources.delete(id, call);
+    this.resources.requireRevisions([id], call);
     const heads = log.headsOf({ id, part: "" });
     await log.commit(
       { id, name: id },

@@ -20,6 +20,14 @@ describeKind(backupTargets, async () => {
   return { mesh, specs: [spec, { ...spec, standbys: [other] }, { ...spec, isApproved: false }] };
 });
 
+it("refuses a stale revision when it removes a target that the store lacks", async () => {
+  const { mesh } = await startMesh("a");
+  const { store } = mesh.peer("a").features.backups;
+  await expect(mesh.run(store.remove(ID, { ...mesh.caller(), ifMatch: ["stale"] }))).rejects.toMatchObject({
+    reason: "STALE_REVISION",
+  });
+});
+
 describe("a target on a server", () => {
   it("has its credentials on three nodes, of which one copies", async () => {
     const { add, at, bucket, cardsWith, copy } = await startMesh("a", "b", "c", "d", "e");

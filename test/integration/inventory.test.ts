@@ -57,6 +57,8 @@ const OWN = [
   "GET /api/v2/conflicts",
   "GET /api/v2/conflicts/{id}",
   "GET /api/v2/deletions",
+  "GET /api/v2/file-items/clock-policy",
+  "GET /api/v2/file-items/time-zone",
   "GET /api/v2/logins",
   "GET /api/v2/mesh/clock",
   "GET /api/v2/mesh/time-zone",

@@ -215,6 +215,13 @@ it.each([[[]], [["--dry-run"]]])(
   },
 );
 
+it("only notes a token that the mesh no longer has, since tokens expire by themselves", async () => {
+  expect(await apply("apiTokens: [{ user: bob, name: expired }]")).toMatchObject({
+    code: 0,
+    notes: expect.stringContaining("A file cannot create API token bob/expired"),
+  });
+});
+
 it("changes an app's backup settings, with the checks of their command", async () => {
   expect((await apply("backupPolicies: [{ id: hello, keep: 5 }]")).printed).toContain("keep: 3 -> 5");
   expect((await apply("backupPolicies: [{ id: hello, target: nas }]")).notes).toContain(
@@ -248,10 +255,27 @@ it("keeps a node's display name if the file leaves it out", async () => {
   );
 });
 
+it("labels a registered machine, and exports its labels", async () => {
+  await scene.send("POST", "nodes", { address: "127.0.0.1:1", name: "nas" });
+  expect(await apply("nodes: [{ name: nas, labels: { room: cellar } }]")).toMatchObject({ code: 0 });
+  expect((await pictl(["export"])).printed).toContain("- name: nas\n    labels:\n      room: cellar\n");
+});
+
 it("sets the time zone, and refuses an unknown one", async () => {
   expect((await apply("timeZone: CET")).notes).toMatch(/line 1: .*must be an IANA time zone/);
   expect((await apply("time-zone: asia/tokyo")).printed).toContain("-> Asia/Tokyo\n");
   expect((await pictl(["export"])).printed).toMatch(/^timeZone: Asia\/Tokyo\n/);
+});
+
+it("changes the time zone together with a window that follows it, and whose label the file gives", async () => {
+  const [section = ""] = /^debianUpdateWindow:\n(?: .*\n)+/m.exec((await pictl(["export"])).printed) ?? [];
+  expect(section).toContain("room=attic");
+  const text = `timeZone: Europe/Paris
+${section.replace("room=attic", "room=barn")}nodes: [{ name: pi-a, labels: { room: barn } }]`;
+  expect(await apply(text, withPassword())).toMatchObject({ code: 0 });
+  expect((await pictl(["export"])).printed).toMatch(
+    /^debianUpdateWindow:\n( .*\n)* +timeZone: Europe\/Paris/m,
+  );
 });
 
 it("sees no change in what a node would store as it is now", async () => {

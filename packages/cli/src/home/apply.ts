@@ -34,6 +34,7 @@ import { count, stepsOf } from "./steps.ts";
 import { suspendedJobsText } from "./suspended-jobs.ts";
 import { templateEffects } from "./template-plan.ts";
 import { type ListAlertChannels, unsentAlertsText } from "./unsent-alerts.ts";
+import { apiTokens } from "./users.ts";
 
 export interface ApplyComponents extends Environment {
   readonly mesh: Pick<Mesh, "call" | "names" | "nodes" | "rights" | "timeZone" | "userName">;
@@ -83,8 +84,10 @@ export async function applyHome(
   const skipped = [...sections.flatMap((section) => plan.of(section).skipped ?? []), ...ofClusters.skipped];
   const changes = planText(plan, nodeNames, env) + ofTemplates.deletionsText;
   if (changes !== "" || skipped.length === 0) terminal.print(changes || "Nothing to change.\n");
+  // A token expires by itself, which must not make an untouched export fail.
+  const differs = skipped.length > (plan.of(apiTokens).skipped?.length ?? 0);
   const finish = (code: number): number => {
-    if (skipped.length === 0) return code;
+    if (!differs) return code;
     terminal.note("The mesh still differs from the file.\n");
     return exitCodes.failed;
   };

@@ -5,6 +5,7 @@ import { devicesOf, type RuleSpec } from "@pi-controller/rules/contract";
 import { type BlockRole, blockedBy, blockRoleOf } from "./blocks.ts";
 import { actionOf, type Plan } from "./plan.ts";
 import type { Batchable, Item, Section } from "./section.ts";
+import type { Save } from "./section-plan.ts";
 import { devices, rules, sections } from "./sections.ts";
 
 export interface Step extends Partial<BlockRole> {
@@ -26,7 +27,7 @@ export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Ste
   const last = sections.filter(({ isPrunedLast }) => isPrunedLast);
   const saves = sections
     .flatMap((section) => plan.of(section).saves.map((save) => ({ section, save })))
-    .toSorted((one, other) => Number(one.save.needsOthers ?? false) - Number(other.save.needsOthers ?? false))
+    .toSorted((one, other) => Number(isSavedLast(one)) - Number(isSavedLast(other)))
     .map(({ save, section }) => {
       const { before, node, request, spec } = save;
       return {
@@ -37,6 +38,11 @@ export function stepsOf(plan: Plan, mesh: Caller, environment: Environment): Ste
       };
     });
   return [...first.flatMap(deletionsOf), ...saves, ...last.flatMap(deletionsOf)];
+}
+
+/** A setting keeps its place before the time zone. It refers only to nodes and roles, which come earlier. */
+function isSavedLast({ save, section }: { readonly save: Save; readonly section: Section }): boolean {
+  return save.needsOthers === true && section.keyFields?.length !== 0;
 }
 
 function roleOf(

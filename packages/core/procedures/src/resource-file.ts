@@ -25,7 +25,7 @@ export function secretVariableOf(noun: string, name = ""): string {
 }
 
 /** Whether every user may read it, as the time zone. */
-export function isPublic({ procedures }: ResourceKind): boolean {
+export function isOpenToAllUsers({ procedures }: ResourceKind): boolean {
   return procedures.get?.right === "authenticated";
 }
 
@@ -63,7 +63,7 @@ export function fileProcedures(kind: ResourceKind) {
     summary: `List each ${noun} for a home file`,
     input: emptySchema,
     output: listedSchema,
-    right: isPublic(kind) ? "authenticated" : mayGetAny,
+    right: isOpenToAllUsers(kind) ? "authenticated" : mayGetAny,
     effect: "read",
     http: { method: "GET", path, isInternal: true },
   });

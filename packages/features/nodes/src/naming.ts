@@ -56,7 +56,8 @@ export class NodeNames {
         if (changed.length > 0) events.emit("cluster.node.updated", { node, data, correlationId });
         await followRename?.();
       },
-      file: { names: () => nodes.all() },
+      // Unlike `nodes`, the roster also has the machines that run no peer.
+      file: { names: () => roster.all().map(({ id }) => id) },
       displayNameOf: (id) => nodes.nameOf(id),
       recordKind: "node-label",
       // The nodes' part also has their boards and addresses, and those that nobody has edited.

@@ -8,7 +8,7 @@ import {
 } from "@pi-controller/procedures";
 import {
   fileProcedures,
-  isPublic,
+  isOpenToAllUsers,
   itemSchemaOf,
   secretVariableOf,
 } from "@pi-controller/procedures/resource-file";
@@ -53,7 +53,7 @@ async function listItems(store: Store, requester: Requester) {
   const { behaviour, kind } = store;
   const all = behaviour.file?.names?.().flatMap((name) => store.find(name) ?? []) ?? store.all();
   const fallback = all.length === 0 ? behaviour.fallback?.() : undefined;
-  if (fallback !== undefined && (isPublic(kind) || mayGet(kind, fallback, requester)))
+  if (fallback !== undefined && (isOpenToAllUsers(kind) || mayGet(kind, fallback, requester)))
     return [{ item: itemOf(store, fallback), revision: store.revisionOf() }];
   const isVisible = await Promise.all(all.map((resource) => maySee(store, resource, requester)));
   return all
@@ -63,7 +63,7 @@ async function listItems(store: Store, requester: Requester) {
 
 /** It takes the right to get, since a list may show less than the spec has. */
 async function maySee(store: Store, resource: Stored<object>, requester: Requester): Promise<boolean> {
-  if (isPublic(store.kind)) return true;
+  if (isOpenToAllUsers(store.kind)) return true;
   return (
     mayGet(store.kind, resource.spec, requester) && (await store.show(resource, requester)) !== undefined
   );

@@ -25,7 +25,7 @@ export function createFeatures(member: Member): FeatureSet<MemberPorts> {
 /** @param features for those that collect something from all others; called only after the member is assembled */
 function createNamedFeatures(member: Member, features: () => readonly Feature[]) {
   const { context, files, importDirectory, ownEdits, packages } = openShared(member);
-  const pins = createPins(member, context);
+  const pins = createPins(member, context, (id) => home.deviceNames.names.nameOf(id));
   const address = meshAddressFeature(context(manifests.meshAddress));
   const clusterFeatures = createClusterFeatures(member, context, {
     address,
@@ -64,6 +64,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     locks,
     power: machine.power,
     prepareRename: (node, call) => home.devices.prepareNodeRename(node, call),
+    showConflict: (conflict) => home.deviceNames.references.translateConflict(conflict),
   });
   const security = createSecurityFeatures(member, context, { apps, features, names: mesh.nodes.names, pins });
   const home: HomeFeatures = createHomeFeatures(member, context, {
@@ -108,6 +109,7 @@ function portsOf(named: ReturnType<typeof createNamedFeatures>): MemberPorts {
     acceptKeyedReport: named.devices.acceptKeyedReport,
     activeStop: named.pins.activeStop,
     backupTargetsAt: named.backups.targetsAt,
+    deviceReferences: named.deviceNames.references,
     findTablet: named.views.findTablet,
     hardwareAlarms: named.pins,
     hasCluster: (name) => named.clusters.access.names().includes(name),

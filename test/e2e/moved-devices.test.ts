@@ -91,8 +91,6 @@ describe.skipIf(skipWithout(capabilities.browser))("devices", () => {
     await page.getByRole("button", { name: "Rename" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("New name").fill("lake");
-    await dialog.getByRole("button", { name: "Rename" }).click();
-    await dialog.getByLabel("Your password", { exact: true }).fill(password);
     await expectFits(page, "rename-device");
     await expectAccessible(page, "renaming a device");
     await dialog.getByRole("button", { name: "Rename" }).click();
@@ -143,19 +141,17 @@ rules:
     await expectFits(page, "devices-of-dead-node");
   });
 
-  it("are renamed on a dead node through the page, which can cancel that", async () => {
+  it("are renamed at once on a dead node", async () => {
     await page.goto(`${house.url}/devices/bell`);
     await page.getByRole("button", { name: "Rename" }).click();
     await page.getByLabel("New name").fill("gong");
     await page.getByRole("dialog").getByRole("button", { name: "Rename" }).click();
-    await page.getByText("The new name for bell is saved, and waits for pi-b.").waitFor();
-    await page.getByRole("button", { name: "Cancel change" }).click();
-    await page.waitForURL("**/devices");
-    expect(await send("GET", "devices/bell")).not.toHaveProperty("pending");
+    await page.waitForURL("**/devices/gong");
+    expect(await send("GET", "devices/gong")).not.toHaveProperty("pending");
+    expect(pictl("devices", "rename", "gong", "chime")).toMatchObject({ status: 0 });
   });
 
-  it("stay pending when renamed on a dead node or moved to one", async () => {
-    expect(pictl("devices", "rename", "bell", "chime")).toMatchObject({ status: 7 });
+  it("stay pending when moved to a dead node", async () => {
     expect(pictl("devices", "update", "lake", "--node", "pi-b")).toMatchObject({ status: 7 });
   });
 

@@ -26,7 +26,6 @@ it("API tokens keep a renamed device on every node, and gain no later device of 
   const longName = "w".repeat(63);
   await send("POST", "devices", { name: "pond", node, kind: "number" });
 
-  // The admin's own key signs the first rename, and the authority the second.
   for (const [owner, name, newName] of [
     [house.access, "pond", "lake"],
     [kim, "lake", longName],
@@ -36,10 +35,7 @@ it("API tokens keep a renamed device on every node, and gain no later device of 
     const created = await sendWith(house, await logIn(house, owner))("POST", "api-tokens", request);
     tokens.push((created as { token: string }).token);
 
-    const renamed = await send("POST", `devices/${name}/rename`, {
-      newName,
-      password: house.access.password,
-    });
+    const renamed = await send("POST", `devices/${name}/rename`, { newName });
     await send("POST", "devices", { name, node, kind: "number" });
 
     expect(renamed).not.toHaveProperty("warnings");

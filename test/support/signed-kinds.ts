@@ -135,6 +135,14 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     whenLapsed: persists,
     backup: { part: "views" },
   },
+  "device-name": {
+    async make({ homeId, send }) {
+      await send("POST", "devices", { name: "limit", node: homeId, kind: "number" });
+      await send("POST", "devices/limit/rename", { newName: "cap" });
+    },
+    whenLapsed: persists,
+    backup: { part: "device-names" },
+  },
   "node-template": {
     make: ({ send }) => send("PUT", "node-templates/bench", { labels: { bench: "none" } }),
     whenLapsed: persists,

@@ -1,5 +1,6 @@
 import type { Gateway } from "@pi-controller/access";
 import { type Api, createApi, type PeerProtocol } from "@pi-controller/http";
+import { sessionStatusSchema } from "@pi-controller/schema";
 import type { EventLog } from "@pi-controller/telemetry";
 import type { Config } from "../config/config.ts";
 import type { PeerContext } from "../context.ts";
@@ -32,6 +33,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
   const { core, disk, eventLog, gateway, host, peerProtocols, phase, spillFiles } = components;
   const { component, env, log, memory, ownCertificates, version } = components.context;
   const { documents, features, ports, roster, security, trust } = core;
+  const { deviceReferences } = ports;
   const health = {
     documents,
     self: () => security.useCases.status(undefined).node,
@@ -44,7 +46,7 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
   };
   const shared = {
     gateway,
-    procedures: core.procedures,
+    procedures: deviceReferences.translate(core.procedures),
     events: eventLog,
     pinEvents: ports.pinEvents,
     health: () => healthOf(health, phase()),
@@ -68,9 +70,14 @@ export function createMemberApi(config: Config, components: MemberApiComponents)
       recovery: ports.recovery,
       security: {
         ...security.useCases,
-        status: (principal) => ({ ...security.useCases.status(principal), storage: storageProblem(health) }),
+        status: (principal) => ({
+          ...deviceReferences.withNames(sessionStatusSchema, security.useCases.status(principal)),
+          storage: storageProblem(health),
+        }),
       },
-      downloads: features.flatMap(({ downloads = [] }) => downloads),
+      downloads: features
+        .flatMap(({ downloads = [] }) => downloads)
+        .map((download) => deviceReferences.translateDownload(download)),
       uploads: features.flatMap(({ uploads = [] }) => uploads),
       acceptKeyedReport: ports.acceptKeyedReport,
       relays: features.flatMap(({ relays = [] }) => relays),

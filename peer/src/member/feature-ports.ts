@@ -8,6 +8,7 @@ import type { FindTablet, JobRuns, Requester } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { TimePolicy } from "@pi-controller/schema";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
+import type { DeviceReferences } from "../device-references/references.ts";
 
 /** A member's features, in the order in which they start, and the ports that they provide. */
 export interface FeatureSet<Ports extends CorePorts> {
@@ -31,6 +32,7 @@ export interface CorePorts {
 export interface SecurityPorts extends Pick<CorePorts, "reservedHostNames"> {
   /** Identifies the jobs that call the API with a role. */
   readonly jobRuns: JobRuns;
+  readonly deviceReferences: DeviceReferences;
   readonly findTablet: FindTablet;
   readonly sealRoot: BackupsFeature["sealRoot"];
   /** Verifies a cluster's controller that calls from another node. @returns undefined for evidence of another kind */

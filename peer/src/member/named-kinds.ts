@@ -29,7 +29,7 @@ interface Components {
 
 interface FilterComponents extends Pick<Components, "security"> {
   readonly eventLog: Pick<EventLog, "query">;
-  readonly ports: Pick<MemberPorts, "hasCluster" | "hasDevice">;
+  readonly ports: Pick<MemberPorts, "deviceReferences" | "hasCluster" | "hasDevice">;
 }
 
 /** `nodeIdSchema` also accepts most names, so this leaves out the two forms that real ids have. */
@@ -97,7 +97,10 @@ export function namedFilters({ eventLog, ports, security }: FilterComponents): r
     {
       path: "/api/v2/rules",
       field: "device",
-      isKnown: (name, by) => maySee(by, "devices", name) && ports.hasDevice(name),
+      isKnown(name, by) {
+        const id = ports.deviceReferences.idOf("devices", name);
+        return maySee(by, "devices", id) && ports.hasDevice(id);
+      },
     },
     {
       path: "/api/v2/events",

@@ -156,7 +156,12 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const inquiry = createRevocationInquiry(config, components);
   const useCases: SecurityUseCases = {
     ...authentication.useCases,
-    authorize: (principal, access) => authorize(principal, access, nameOf),
+    authorize: (principal, access) =>
+      authorize(
+        principal,
+        access,
+        (id) => nameOf(id) ?? featurePorts().deviceReferences.nameOf(access.resource, id),
+      ),
     enrolment,
     certificates: createCertificateUseCases(config, components, { keyring, certificates, ...signing }),
     audit: auditLog,

@@ -326,6 +326,7 @@ export class MemberStage implements Stage {
         ...this.#context.component("api"),
         procedures,
         security: security.useCases,
+        names: () => this.#core.ports.deviceReferences,
       },
       userRateLimits(this.#config),
     );

@@ -1,11 +1,17 @@
 // The features for everyday use: sensors, devices, and what is built on them.
-import { lastingRulesOf } from "@pi-controller/access";
 
+import { lastingRulesOf } from "@pi-controller/access";
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { type DevicesPorts, devicesFeature } from "@pi-controller/devices";
+import { actorName } from "@pi-controller/device-model";
+import {
+  type DeviceNamesFeature,
+  type DevicesPorts,
+  deviceNamesFeature,
+  devicesFeature,
+} from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
-import type { Feature, MeshContext } from "@pi-controller/feature";
+import type { Feature } from "@pi-controller/feature";
 import { historyFeature } from "@pi-controller/history";
 import { type BootLevelsFeature, bootLevelsFeature } from "@pi-controller/machine";
 import { type MqttFeature, mqttFeature } from "@pi-controller/mqtt";
@@ -18,10 +24,12 @@ import {
   rulesFeature,
 } from "@pi-controller/rules";
 import { createRule, updateRule } from "@pi-controller/rules/contract";
-import { rulesAllow } from "@pi-controller/schema";
+import { type Rule, rulesAllow } from "@pi-controller/schema";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { TemplatesFeature, TemplatesPorts } from "@pi-controller/templates";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
+import { DEVICE_RESOURCES } from "../device-references/mappers.ts";
+import { DeviceReferences } from "../device-references/references.ts";
 import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
 import { mqttPorts } from "../member/mqtt-ports.ts";
 import { rulesPorts } from "../member/rules-ports.ts";
@@ -47,6 +55,7 @@ export interface HomePorts {
 export interface HomeFeatures {
   readonly alerts: Feature;
   readonly bootLevels: Feature;
+  readonly deviceNames: DeviceNamesFeature & { readonly references: DeviceReferences };
   readonly devices: ReturnType<typeof devicesFeature>;
   readonly history: Feature;
   readonly mqtt: Feature;
@@ -72,7 +81,16 @@ export function createHomeFeatures(
     if (kind === "devices") await views.forgetDevice(name);
   };
   const devicesContext = context(manifests.devices);
+  const deviceNames: DeviceNamesFeature = deviceNamesFeature(devicesContext, {
+    refusalOfName: (id, name) => devices.refusalOfName(id, name),
+  });
+  const { names } = deviceNames;
+  const references: DeviceReferences = new DeviceReferences(
+    names,
+    (id) => devices.directory.get(id) !== undefined,
+  );
   const devices = devicesFeature(devicesContext, {
+    deviceNames: names,
     pins,
     editBootLevels: (edit) => bootLevels.edit(edit),
     broker: (use) => mqtt.broker(use),
@@ -92,9 +110,13 @@ export function createHomeFeatures(
       follow: (...change) => rules.follow(...change),
       catchUp: () => rules.catchUp(),
     },
-    renameIn: nameReferences(member, devicesContext, views),
+    renameIn: nameReferences(member, views),
     endGrants: (name) => endGrantsOf("devices", name),
-    batches: { auditedCalls: member.gateway.callsFor("batch"), createRule, updateRule },
+    batches: {
+      auditedCalls: references.translateCalls(member.gateway.callsFor("batch")),
+      createRule,
+      updateRule,
+    },
     reportUrls: {
       signer: devicesContext.signer,
       apiUrls: () => member.expectedApiUrls(),
@@ -109,7 +131,10 @@ export function createHomeFeatures(
     devices: devices.directory,
     correctMeter: devices.correctMeter,
     formerPlaces: devices.formerPlaces,
-    wording: { describeActor, formatValue },
+    wording: {
+      describeActor: (actor) => describeActor({ ...actor, name: actorName(actor, names) }),
+      formatValue,
+    },
   });
   const alerts = alertsFeature(context(manifests.alerts), {
     devices: devices.directory,
@@ -142,6 +167,7 @@ export function createHomeFeatures(
   });
   return {
     sensors,
+    deviceNames: { ...deviceNames, references },
     devices,
     bootLevels,
     history,
@@ -157,19 +183,20 @@ export function createHomeFeatures(
   };
 }
 
-function nameReferences(
-  { security, trust }: Member,
-  { calls, logger }: Pick<MeshContext, "calls" | "logger">,
-  views: ViewsFeature,
-): NonNullable<DevicesPorts["renameIn"]> {
-  const components = { calls, logger, resources: Object.keys(manifests.devices.resources), security, trust };
-  const load = () => import("../member/renamed-grants.ts");
+function nameReferences({ trust }: Member, views: ViewsFeature): NonNullable<DevicesPorts["renameIn"]> {
+  const isIn = (rules: readonly Rule[], name: string): boolean =>
+    rules.some(
+      ({ names, resources }) =>
+        names?.includes(name) && resources.some((each) => each === "*" || DEVICE_RESOURCES.includes(each)),
+    );
   return {
     views: views.renameDevice,
-    grants: async (...request) => (await load()).renameGrants(components, ...request),
-    using: async (name) => ({
+    using: (name) => ({
       views: views.showsDevice(name),
-      ...(await load()).grantsNaming(components, name),
+      roles: [...trust.view.roles.values()].some(({ rules }) => isIn(rules, name)),
+      tokens: [...trust.view.apiTokens.values()].some(
+        ({ revoked, scope }) => !revoked && isIn(scope ?? [], name),
+      ),
     }),
   };
 }

@@ -42,11 +42,16 @@ export function drivesOwnHeader({ config: { gpioChip, pigpiod } }: Member): bool
   return !gpioChip && /^(127\.[\d.]+|localhost|\[::1\]):/.test(pigpiod);
 }
 
-export function createPins(member: Member, context: ContextFactory): PinsFeature {
+export function createPins(
+  member: Member,
+  context: ContextFactory,
+  nameOfDevice: (id: string) => string,
+): PinsFeature {
   const { hardware, network, privateKey } = member;
   return pinsFeature(context(manifests.pins), {
     board: hardware.board,
     machine: hardware.pinMachine,
+    nameOfDevice,
     network,
     overlays: drivesOwnHeader(member) ? overlayReader(context(manifests.machine)) : undefined,
     seal: sealOf(privateKey),

@@ -1,6 +1,8 @@
 // The features that describe the mesh as a whole: its nodes, settings, links and problems.
+
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Feature } from "@pi-controller/feature";
+import { type Conflict } from "@pi-controller/feature/conflicts";
 import { flagsFeature } from "@pi-controller/flags";
 import type { locksFeature } from "@pi-controller/locks";
 import {
@@ -27,6 +29,8 @@ interface MeshNeeds {
   readonly locks: ReturnType<typeof locksFeature>;
   readonly power: PowerFeature;
   readonly prepareRename: PrepareRename;
+  /** Gives a conflict the present names of its devices. */
+  readonly showConflict: (conflict: Conflict) => Conflict;
   /** Called only after the member is assembled. */
   readonly features: () => readonly Feature[];
   readonly featuresInUse: () => string[];
@@ -48,7 +52,7 @@ export interface MeshFeatures {
 export function createMeshFeatures(
   member: Member,
   context: ContextFactory,
-  { features, featuresInUse, locks, power, prepareRename }: MeshNeeds,
+  { features, featuresInUse, locks, power, prepareRename, showConflict }: MeshNeeds,
 ): MeshFeatures {
   const flags = flagsFeature(context(manifests.flags), {
     endGrants: (...deleted) => endGrants(member, manifests.flags, ...deleted),
@@ -67,7 +71,10 @@ export function createMeshFeatures(
     }),
     problems: problemsFeature(context(manifests.problems), {
       sources: () => features().flatMap((feature) => feature.problems ?? []),
-      conflictSources: () => features().flatMap((feature) => feature.conflicts ?? []),
+      conflictSources: () =>
+        features()
+          .flatMap((feature) => feature.conflicts ?? [])
+          .map((source) => async () => (await source()).map(showConflict)),
       deletions: (requester) => features().flatMap((feature) => feature.deletions?.(requester) ?? []),
       confirm: context(manifests.problems).confirm,
       observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),

@@ -42,7 +42,11 @@ export const START_ORDER = {
   },
   deployments: { apps: "its backups use the apps' repositories until it has stopped" },
   sensors: {},
-  devices: { jobs: "scripts are unavailable until jobs have started" },
+  deviceNames: {},
+  devices: {
+    deviceNames: "a recovery reports each device under its name",
+    jobs: "scripts are unavailable until jobs have started",
+  },
   bootLevels: {},
   history: { devices: "it records their states" },
   alerts: { timeZone: "messages give local times" },

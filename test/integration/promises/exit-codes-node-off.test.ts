@@ -15,7 +15,7 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 /** In an order in which each finds its object. */
-const LEFT_PENDING = ["devices update", "rules disable", "rules enable", "rules delete", "devices rename"];
+const LEFT_PENDING = ["devices update", "rules disable", "rules enable", "rules delete"];
 
 it("fails every command for a node that is off, or for its device, rule or pin, or says that it is pending", async () => {
   const [first, second] = await startMesh(cleanup, 2, { flags: NO_RATE_LIMITS });
@@ -36,8 +36,11 @@ it("fails every command for a node that is off, or for its device, rule or pin, 
         /^(devices \S+ (pump|heater)|rules \S+ greenhouse)/.test(`${name} ${args}`),
     )
     .map((line) => onNode(line, "pi-b"));
-  const failing = lines.filter(({ name }) => !LEFT_PENDING.includes(name));
+  const renames = lines.filter(({ name }) => name === "devices rename");
+  const failing = lines.filter((line) => !LEFT_PENDING.includes(line.name) && !renames.includes(line));
   expect(await wrongCodes(failing, { situation: "node off", codes: [1, 6], place })).toEqual([]);
   const pending = LEFT_PENDING.flatMap((each) => lines.filter(({ name }) => name === each));
   expect(await wrongCodes(pending, { situation: "node off", codes: [7], place })).toEqual([]);
+  // A rename does not need the device's node.
+  expect(await wrongCodes(renames, { situation: "node off", codes: [0], place })).toEqual([]);
 });

@@ -46,7 +46,7 @@ import type * as z from "zod";
 import { diskWith } from "../../../packages/features/devices/src/testing/memory-files.ts";
 // Members import these on first use, which would take real time.
 import "../../../packages/features/devices/src/changes/device-changes.ts";
-import "../../../packages/features/devices/src/local/rename.ts";
+import "../../../packages/features/devices/src/migrations/pending-rename.ts";
 import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
@@ -117,6 +117,12 @@ export class Home {
 
   feature(index = 0): DevicesFeature {
     const feature = this.#features.get(index)?.devices;
+    if (feature === undefined) throw new Error(`Node ${index} is not running`);
+    return feature;
+  }
+
+  rules(index = 0): RulesFeature {
+    const feature = this.#features.get(index)?.rules;
     if (feature === undefined) throw new Error(`Node ${index} is not running`);
     return feature;
   }

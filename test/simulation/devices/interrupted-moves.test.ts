@@ -1,11 +1,5 @@
-// The user's node is killed at each step of a move or rename, and the user then repeats the command.
-import {
-  cancelDeviceChange,
-  type Device,
-  getDevice,
-  renameDevice,
-  updateDevice,
-} from "@pi-controller/devices/contract";
+// The user's node is killed at each step of a move, and the user then repeats the command.
+import { cancelDeviceChange, type Device, getDevice, updateDevice } from "@pi-controller/devices/contract";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { expect, it } from "vitest";
@@ -18,10 +12,6 @@ const move: Command = (home, context) =>
   home.mesh
     .peer(0)
     .procedures.call(updateDevice, { name: "pump", node: nodeIdOf(2), allowPending: true }, context);
-const rename: Command = (home, context) =>
-  home.mesh
-    .peer(0)
-    .procedures.call(renameDevice, { name: "pump", newName: "well-pump", allowPending: true }, context);
 
 async function homeWithDependents(): Promise<Home> {
   const home = await homeWithBlockedPump(1);
@@ -63,32 +53,27 @@ async function runsOnceUnblocked(home: Home, name: string): Promise<unknown> {
   return { node, protection: state.protection, load: (await home.state("load")).values };
 }
 
-it.each([
-  ["move", move, "pump", 2, "pictl devices update pump --node"],
-  ["rename", rename, "well-pump", 1, "pictl devices rename pump well-pump"],
-])(
-  "repeating a %s finishes it, at whichever step it was interrupted",
-  async (_what, command, name, node, remedy) => {
-    let step = 1;
-    for (; ; step++) {
-      const home = await homeWithDependents();
-      const lapses = [watchExposure(home, 1), watchExposure(home, 2)];
-      if (!(await killAtStep(home, command, step))) break;
-      const isListed = (await home.problems()).some((problem) => problem.remedy?.includes(remedy));
-      const last = await home.rule("water");
-      const isDone = last.runsOn === nodeIdOf(node) && last.keep?.[0]?.device === name;
-      const { warnings } = await home.finish(command(home, contextOf()));
-      expect([isListed, warnings, lapses.flat()], `step ${step}`).toEqual([!isDone, undefined, []]);
-      expect(await runsOnceUnblocked(home, name), `step ${step}`).toEqual({
-        node: nodeIdOf(node),
-        protection: { rules: ["dry-run"], blocks: [] },
-        load: { value: 800 },
-      });
-      for (const each of [0, 1, 2]) expect(await home.problems(each), `step ${step}`).toEqual([]);
-    }
-    expect(step).toBeGreaterThan(6);
-  },
-);
+it("repeating a move finishes it, at whichever step it was interrupted", async () => {
+  const [name, node, remedy] = ["pump", 2, "pictl devices update pump --node"];
+  let step = 1;
+  for (; ; step++) {
+    const home = await homeWithDependents();
+    const lapses = [watchExposure(home, 1), watchExposure(home, 2)];
+    if (!(await killAtStep(home, move, step))) break;
+    const isListed = (await home.problems()).some((problem) => problem.remedy?.includes(remedy));
+    const last = await home.rule("water");
+    const isDone = last.runsOn === nodeIdOf(node) && last.keep?.[0]?.device === name;
+    const { warnings } = await home.finish(move(home, contextOf()));
+    expect([isListed, warnings, lapses.flat()], `step ${step}`).toEqual([!isDone, undefined, []]);
+    expect(await runsOnceUnblocked(home, name), `step ${step}`).toEqual({
+      node: nodeIdOf(node),
+      protection: { rules: ["dry-run"], blocks: [] },
+      load: { value: 800 },
+    });
+    for (const each of [0, 1, 2]) expect(await home.problems(each), `step ${step}`).toEqual([]);
+  }
+  expect(step).toBeGreaterThan(6);
+});
 
 it("warns that a plug is off when it finishes the plug's move", async () => {
   const home = await Home.start(3);
@@ -112,33 +97,28 @@ it("does not finish a move by deleting a copy that has tripped since", async () 
   await expect(home.finish(move(home, contextOf()))).rejects.toThrow("reset it there first");
 });
 
-it.each([
-  ["move", move, "pump", 2],
-  ["rename", rename, "well-pump", 1],
-])(
-  "repeating a pending %s finishes it, at whichever step it was interrupted",
-  async (_what, command, name, node) => {
-    let step = 0;
-    for (; ; step++) {
-      const home = await homeWithDependents();
-      home.kill(node);
-      await home.run(GONE_MS);
-      if (!(await killAtStep(home, command, step))) break;
-      const { warnings } = await home.finish(command(home, contextOf()));
-      await home.begin(node);
-      const lapses = watchExposure(home, node);
-      await home.mesh.connectAll();
-      await home.run(GONE_MS);
-      expect([warnings, lapses], `step ${step}`).toEqual([undefined, []]);
-      expect(await runsOnceUnblocked(home, name), `step ${step}`).toMatchObject({
-        node: nodeIdOf(node),
-        load: { value: 800 },
-      });
-      expect(await home.problems(), `step ${step}`).toEqual([]);
-    }
-    expect(step).toBeGreaterThan(6);
-  },
-);
+it("repeating a pending move finishes it, at whichever step it was interrupted", async () => {
+  const [name, node] = ["pump", 2];
+  let step = 0;
+  for (; ; step++) {
+    const home = await homeWithDependents();
+    home.kill(node);
+    await home.run(GONE_MS);
+    if (!(await killAtStep(home, move, step))) break;
+    const { warnings } = await home.finish(move(home, contextOf()));
+    await home.begin(node);
+    const lapses = watchExposure(home, node);
+    await home.mesh.connectAll();
+    await home.run(GONE_MS);
+    expect([warnings, lapses], `step ${step}`).toEqual([undefined, []]);
+    expect(await runsOnceUnblocked(home, name), `step ${step}`).toMatchObject({
+      node: nodeIdOf(node),
+      load: { value: 800 },
+    });
+    expect(await home.problems(), `step ${step}`).toEqual([]);
+  }
+  expect(step).toBeGreaterThan(6);
+});
 
 it("brings the rules of a stranded device along, at whichever step its move was interrupted", async () => {
   const moveBack: Command = (home, context) =>

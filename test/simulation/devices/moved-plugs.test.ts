@@ -1,4 +1,4 @@
-// A plug feeds the same load after a move or a rename, so it must neither run unwatched nor be left off without a word.
+// A plug feeds the same load after a move, so it must neither run unwatched nor be left off without a word.
 import {
   cancelDeviceChange,
   type Device,
@@ -8,7 +8,7 @@ import {
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
-import { GONE_MS, move, rename } from "./moves.ts";
+import { GONE_MS, move } from "./moves.ts";
 
 const LEFT_OFF = [expect.stringMatching(/^load .*Switch it on if it should run/)];
 
@@ -67,12 +67,9 @@ describe("a move to a node that is off", () => {
   });
 });
 
-it.each<[string, (home: Home) => Promise<Device>]>([
-  ["renaming", (home) => rename(home, "flood", "leak")],
-  ["moving", (home) => move(home, "flood", 1)],
-])("%s the input of a block does not leave the plug off", async (_what, change) => {
+it("moving the input of a block does not leave the plug off", async () => {
   const { home, plug } = await homeWithBlockablePlug();
-  const { warnings } = await change(home);
+  const { warnings } = await move(home, "flood", 1);
   await home.run(GONE_MS);
   expect([plug.isOn, warnings]).toEqual([true, undefined]);
 });

@@ -1,7 +1,7 @@
-// Moving and renaming devices, and changes that wait for a node, with real pins and rules.
+// Moving devices, and changes that wait for a node, with real pins and rules.
 import { createDevice, deleteDevice, getDevice, updateDevice } from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
-import { createRule, listRules, updateRule } from "@pi-controller/rules/contract";
+import { createRule, listRules } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
 import {
@@ -10,7 +10,6 @@ import {
   homeWithBlockedPump,
   move,
   pulse,
-  rename,
   WATER,
   watchExposure,
 } from "./moves.ts";
@@ -96,10 +95,10 @@ describe("a moved output", () => {
   });
 });
 
-describe.each([
-  ["moved", "pump", (home: Home) => move(home, "pump", 2)],
-  ["renamed", "well-pump", (home: Home) => rename(home, "pump", "well-pump")],
-])("an output that is %s", (how, name, change) => {
+describe("an output that is moved", () => {
+  const name = "pump";
+  const change = (home: Home) => move(home, name, 2);
+
   it("stays off if a person is keeping it off against a rule", async () => {
     const home = await homeWithBlockedPump(1);
     await home.set("dry", "off");
@@ -120,7 +119,7 @@ describe.each([
     await home.set("dry", "off");
     await home.run(10_000);
     const { protection, values } = await home.state(name);
-    expect([values, protection?.trip?.cause]).toEqual([{ on: 0 }, how === "moved" ? "kept-off" : undefined]);
+    expect([values, protection?.trip?.cause]).toEqual([{ on: 0 }, "kept-off"]);
   });
 
   it("does not trip for an off that overrides nothing", async () => {
@@ -197,132 +196,6 @@ describe("a moved meter", () => {
     await pulse(home, 0, 3);
     const moved = await home.call(updateDevice, { name: "water", node: nodeIdOf(1), startCount: 500 });
     expect(moved.state.values["count"]).toBe(500);
-  });
-});
-
-describe("a renamed device", () => {
-  it("keeps its rules, and is never without its block", async () => {
-    const home = await homeWithBlockedPump(1);
-    const lapses = watchExposure(home, 1);
-    expect((await rename(home, "pump", "well-pump")).warnings).toBeUndefined();
-    expect([lapses, [...home.endedGrants]]).toEqual([[], ["devices/pump"]]);
-    await expectToRunOnceUnblocked(home, "well-pump");
-  });
-
-  it("keeps the block of its thermostat", async () => {
-    const home = await homeWithBlockedPump(0);
-    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
-    await home.add("room", { kind: "thermostat", sensor: "air", heat: "pump", target: 25 });
-    await home.call(updateRule, { name: "dry-run", while: { device: "dry", is: "on" }, block: ["room"] });
-    const lapses = watchExposure(home, 0);
-    await rename(home, "pump", "well-pump");
-    expect(lapses).toEqual([]);
-  });
-
-  it("does not lose a block that could not follow to a new device of its old name", async () => {
-    const home = await homeWithBlockedPump(0);
-    await home.call(deleteDevice, { name: "dry" });
-    expect((await rename(home, "pump", "old-pump")).warnings).toEqual([expect.stringContaining("dry-run")]);
-    await expect(home.add("pump", { kind: "switch", gpio: 18 })).rejects.toThrow("Edit that rule first");
-    expect((await home.state("old-pump")).protection?.blocks).toHaveLength(1);
-  });
-
-  it("is refused as the input of a block that would end without it", async () => {
-    const home = await homeWithBlockedPump(0);
-    await home.call(updateRule, {
-      name: "dry-run",
-      while: { device: "dry", is: "on" },
-      block: ["pump"],
-      whileUnknown: "allow",
-    });
-    await expect(rename(home, "dry", "empty")).rejects.toThrow("would stop blocking");
-  });
-
-  it("keeps blocking as the input of a block", async () => {
-    const home = await homeWithBlockedPump(0);
-    const lapses = watchExposure(home, 0);
-    await rename(home, "dry", "empty");
-    await home.run(2_000);
-    expect([lapses, (await home.rule("dry-run")).while]).toMatchObject([[], { device: "empty" }]);
-  });
-
-  it("keeps its total, and is still read by formulas and thermostats", async () => {
-    const home = await Home.start(2);
-    await home.add("water", WATER);
-    await home.add("air", { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" });
-    await home.add("heater", { kind: "switch", gpio: 17 });
-    await home.add("room", { kind: "thermostat", sensor: "air", heat: "heater", target: 25 });
-    await home.add("half", { kind: "sensor", formula: "water.count / 2" }, 1);
-    await pulse(home, 0, 3);
-    for (const name of ["water", "air", "heater"]) await rename(home, name, `main-${name}`);
-    await home.run(120_000);
-    expect([(await home.state("half")).values, (await home.state("main-heater")).values]).toEqual([
-      { value: 3 },
-      { on: 1 },
-    ]);
-  });
-
-  it("stays on until its timed command ends", async () => {
-    const home = await Home.start();
-    await home.add("lamp", { kind: "switch", gpio: 17 });
-    await home.set("lamp", "on", 60);
-    expect((await rename(home, "lamp", "porch")).state.values).toEqual({ on: 1 });
-    await home.run(61_000);
-    expect((await home.state("porch")).values).toEqual({ on: 0 });
-  });
-
-  it("on MQTT is not switched off", async () => {
-    const home = await Home.start();
-    const plug = home.broker.addPlug("plug", home.clock);
-    await home.add("freezer", { kind: "switch", mqtt: { tasmota: "plug" } });
-    await home.set("freezer", "on");
-    home.broker.sent.length = 0;
-    await rename(home, "freezer", "chest");
-    await home.run(5_000);
-    expect([plug.isOn, home.broker.sent.filter((message) => message.includes("OFF"))]).toEqual([true, []]);
-  });
-
-  it("keeps its name on MQTT through a restart and a move, and a new device of that name gets another", async () => {
-    const home = await homeWithBlockedPump(0);
-    await rename(home, "pump", "old-pump");
-    await home.restart();
-    await home.mesh.connectAll();
-    await move(home, "old-pump", 1);
-    await home.add("pump", { kind: "switch", gpio: 17 });
-    expect(["old-pump", "pump"].map((name) => home.directory().get(name)?.topicName)).toEqual([
-      "pump",
-      "pump-2",
-    ]);
-  });
-
-  it("can get its first name back", async () => {
-    const home = await homeWithBlockedPump(1);
-    await rename(home, "pump", "well-pump");
-    const { topicName, warnings } = await rename(home, "well-pump", "pump");
-    expect([topicName, warnings]).toEqual([undefined, undefined]);
-    await expectToRunOnceUnblocked(home, "pump");
-  });
-
-  it("keeps its rules when it swaps names with another", async () => {
-    const home = await homeWithBlockedPump(1);
-    await home.add("fountain", { kind: "switch", gpio: 18 }, 1);
-    for (const [name = "", newName = ""] of [
-      ["pump", "spare"],
-      ["fountain", "pump"],
-      ["spare", "fountain"],
-    ])
-      await rename(home, name, newName);
-    await expectToRunOnceUnblocked(home, "fountain");
-    expect(await home.call(getDevice, { name: "pump" })).toMatchObject({
-      settings: { gpio: 18 },
-      state: { values: { on: 0 } },
-    });
-  });
-
-  it("does not take a name that is in use", async () => {
-    const home = await homeWithBlockedPump(1);
-    await expect(rename(home, "pump", "dry")).rejects.toMatchObject({ code: "ALREADY_EXISTS" });
-    expect([await home.names(), [...home.endedGrants]]).toEqual([["dry", "pump", "wanted"], []]);
   });
 });
 

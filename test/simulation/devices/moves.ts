@@ -1,5 +1,5 @@
-// What the tests of moves and renames share.
-import { type Device, renameDevice, updateDevice } from "@pi-controller/devices/contract";
+// What the tests of moves share.
+import { type Device, updateDevice } from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { expect } from "vitest";
 import { Home } from "./home.ts";
@@ -9,10 +9,6 @@ export const WATER = { kind: "counter", gpio: 16, meter: "water", unit: "L", uni
 
 export function move(home: Home, name: string, to: number): Promise<Device> {
   return home.call(updateDevice, { name, node: nodeIdOf(to) });
-}
-
-export function rename(home: Home, name: string, newName: string): Promise<Device> {
-  return home.call(renameDevice, { name, newName });
 }
 
 export async function pulse(home: Home, node: number, count: number): Promise<void> {

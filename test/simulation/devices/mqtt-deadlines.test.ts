@@ -1,10 +1,5 @@
 // A plug that must fail safe has a deadline that holds without its node, or is refused.
-import {
-  type DeviceSettings,
-  deleteDevice,
-  renameDevice,
-  updateDevice,
-} from "@pi-controller/devices/contract";
+import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
 import { type RuleInput, updateRule } from "@pi-controller/rules/contract";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -65,23 +60,6 @@ describe.each<[string, Omit<RuleInput, "name">, string]>([
     const edited = await home.call(updateRule, { name: "rule", displayName: "Mine", ...rule });
     expect(edited.displayName).toBe("Mine");
   });
-
-  it("follows a rename of the plug once it is stored", async () => {
-    const renamed = await (await restored()).call(renameDevice, { name, newName: "other" });
-    expect(renamed.warnings ?? []).toEqual([]);
-  });
-});
-
-it("a stored thermostat follows a rename of its plug without a timer", async () => {
-  const original = await Home.start();
-  await original.add("air", { kind: "sensor", chip: "bme280" });
-  await original.add(name, { kind: "switch", mqtt: { ...ESPHOME, timer: false } });
-  await original.add("climate", { kind: "thermostat", sensor: "air", heat: name, target: 20 });
-  const backup = new Map(await backUp(original));
-  backup.set("devices", JSON.parse(JSON.stringify(backup.get("devices")).replace(',"timer":false', "")));
-  const home = await Home.start();
-  await recover(home, backup);
-  expect((await home.call(renameDevice, { name, newName: "other" })).warnings ?? []).toEqual([]);
 });
 
 describe.each<[string, Partial<TasmotaPlug>]>([

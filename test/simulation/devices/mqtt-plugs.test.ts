@@ -1,10 +1,5 @@
 // A plug has its own power, state and limits, unlike a pin.
-import {
-  type DeviceSettings,
-  deleteDevice,
-  renameDevice,
-  updateDevice,
-} from "@pi-controller/devices/contract";
+import { type DeviceSettings, deleteDevice, updateDevice } from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 import type { TasmotaPlug } from "../../support/tasmota-plug.ts";
@@ -87,10 +82,7 @@ describe("a freezer's plug", () => {
   });
 });
 
-const MOVES: [string, Act, string][] = [
-  ["a move", (home) => home.call(updateDevice, { name, node: nodeIdOf(1) }), name],
-  ["a rename", (home) => home.call(renameDevice, { name, newName: "freezer" }), "freezer"],
-];
+const move: Act = (home) => home.call(updateDevice, { name, node: nodeIdOf(1) });
 
 describe("a freezer's plug that a rule can block", () => {
   async function blockable(nodes = 1) {
@@ -132,9 +124,9 @@ describe("a freezer's plug that a rule can block", () => {
     expect((await home.state(name)).problem).not.toContain("did not switch on");
   });
 
-  it.each(MOVES)("is on again after %s", async (_what, act) => {
+  it("is on again after a move", async () => {
     const { home, plug } = await blockable(2);
-    await act(home);
+    await move(home);
     await settle(home);
     expect(plug.isOn).toBe(true);
   });
@@ -172,12 +164,12 @@ describe("a freezer's plug with a thermostat", () => {
     expect(plug.isOn).toBe(true);
   });
 
-  it.each(MOVES)("goes on cooling after %s", async (_what, act, newName) => {
+  it("goes on cooling after a move", async () => {
     const { home, plug } = await regulated(2);
-    await act(home);
+    await move(home);
     await settle(home);
     expect((await home.problems()).filter(({ key }) => key === "rule cold")).toEqual([]);
-    expect([plug.isOn, (await home.state(newName)).reason?.source]).toEqual([true, "thermostat"]);
+    expect([plug.isOn, (await home.state(name)).reason?.source]).toEqual([true, "thermostat"]);
   });
 });
 

@@ -1,17 +1,23 @@
-// Devices that are renamed on, or moved to, a node that is down.
+// Devices that are moved to a node that is down, and those whose rename an earlier release has left pending.
 import {
   cancelDeviceChange,
   createDevice,
   deleteDevice,
   getDevice,
   listDevices,
-  renameDevice,
   updateDevice,
 } from "@pi-controller/devices/contract";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { createRule, listRules } from "@pi-controller/rules/contract";
+import { DAY_MS } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import { describe, expect, it } from "vitest";
+import { digestOf, fingerprintOfName } from "../../../packages/features/devices/src/changes/change.ts";
+import {
+  changesCollection,
+  devicesCollection,
+  keyOfChange,
+} from "../../../packages/features/devices/src/records.ts";
 import { Home } from "./home.ts";
 import {
   expectToRunOnceUnblocked,
@@ -19,7 +25,6 @@ import {
   homeWithBlockedPump,
   move,
   pulse,
-  rename,
   WATER,
   watchExposure,
 } from "./moves.ts";
@@ -60,8 +65,30 @@ async function cutOff(home: Home, node: number): Promise<Return> {
   };
 }
 
-function renameLater(home: Home, name = "pump", newName = "well-pump") {
-  return home.call(renameDevice, { name, newName, ...PENDING });
+/** Leaves what release 0.4.0 has saved for a rename on node 1: a pending change, and rules with the new name. */
+async function plantOldRename(home: Home, from = "pump", to = "well-pump"): Promise<void> {
+  const [node, context] = [nodeIdOf(1), contextOf()];
+  const { documents } = home.mesh.peer(0);
+  const id = documents.node(node).collection(devicesCollection).get(from)?.id ?? "";
+  const savedAt = new Date(home.clock.now()).toISOString();
+  const replaces = [fingerprintOfName({ id, name: from })];
+  const change = {
+    id,
+    node,
+    name: to,
+    formerName: from,
+    part: "name" as const,
+    text: "",
+    replaces,
+    savedAt,
+    version: 1,
+  };
+  const signature = await context.signIntent(digestOf(change), DAY_MS);
+  await home.finish(
+    documents.mesh.collection(changesCollection).put(keyOfChange(change), { ...change, signature }),
+  );
+  await home.run(1_000);
+  await home.finish(home.rules().follow({ devices: [to], renaming: { from, to } }, context));
 }
 
 function moveLater(home: Home, name = "pump") {
@@ -79,16 +106,13 @@ const OUTAGES = [
   ["cut off", cutOff],
 ] as const;
 
-describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
+describe.each(OUTAGES)("a rename of release 0.4.0 on a node that is %s", (_outage, takeDown) => {
   it("never leaves the output without its block", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await takeDown(home, 1);
-    const { pending, warnings } = await renameLater(home);
-    expect([pending?.change, warnings, await home.names()]).toEqual([
-      "rename",
-      undefined,
-      ["dry", "wanted", "well-pump"],
-    ]);
+    await plantOldRename(home);
+    const { pending } = await home.call(getDevice, { name: "well-pump" });
+    expect([pending?.change, await home.names()]).toEqual(["rename", ["dry", "wanted", "well-pump"]]);
     expect(await bringBack()).toEqual([]);
     await expectToRunOnceUnblocked(home, "well-pump");
     await expectNothingPending(home);
@@ -97,7 +121,7 @@ describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
   it("is cancelled separately from the device's other edits", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await takeDown(home, 1);
-    await renameLater(home);
+    await plantOldRename(home);
     await home.call(updateDevice, { name: "well-pump", gpio: 22, ...PENDING });
     await home.call(cancelDeviceChange, { name: "well-pump" });
     await home.call(cancelDeviceChange, { name: "pump" });
@@ -106,55 +130,14 @@ describe.each(OUTAGES)("a rename on a node that is %s", (_outage, takeDown) => {
     await expectNothingPending(home);
     expect((await home.call(getDevice, { name: "pump" })).settings.gpio).toBe(17);
   });
-
-  it("keeps the device's other pending changes", async () => {
-    const home = await homeWithBlockedPump(1);
-    const bringBack = await takeDown(home, 1);
-    await home.call(updateDevice, { name: "pump", maxOnSeconds: 600, ...PENDING });
-    await renameLater(home, "pump", "old-pump");
-    await home.call(updateDevice, { name: "old-pump", gpio: 22, room: "Shed", ...PENDING });
-    await renameLater(home, "old-pump");
-    expect(await bringBack()).toEqual([]);
-    await expectToRunOnceUnblocked(home, "well-pump");
-    await expectNothingPending(home);
-    expect((await home.call(getDevice, { name: "well-pump" })).settings).toMatchObject({
-      gpio: 22,
-      maxOnSeconds: 600,
-      room: "Shed",
-    });
-  });
-
-  it("is followed by formulas and thermostats", async () => {
-    const home = await Home.start(3);
-    await home.add("air", AIR, 1);
-    await home.add("heater", { kind: "switch", gpio: 17 }, 1);
-    await home.add("room", { kind: "thermostat", sensor: "air", heat: "heater", target: 25 }, 1);
-    await home.add("half", { kind: "sensor", formula: "air / 2" });
-    const bringBack = await takeDown(home, 1);
-    for (const name of ["air", "room", "heater"]) await renameLater(home, name, `main-${name}`);
-    await bringBack();
-    await home.run(120_000);
-    expect([(await home.state("half")).values, (await home.state("main-heater")).values]).toEqual([
-      { value: 10 },
-      { on: 1 },
-    ]);
-    await expectNothingPending(home);
-  });
 });
 
-describe("a pending rename", () => {
-  it("has to be allowed by the caller", async () => {
-    const home = await homeWithBlockedPump(1);
-    await switchOff(home, 1);
-    await expect(rename(home, "pump", "well-pump")).rejects.toMatchObject({ details: NEEDS_PENDING });
-    expect(await home.names()).toContain("pump");
-  });
-
+describe("a pending rename of release 0.4.0", () => {
   it("does not keep an output from switching on after the restart", async () => {
     const home = await Home.start(2);
     await home.add("freezer", { kind: "switch", gpio: 17, afterRestart: "on" }, 1);
     const bringBack = await switchOff(home, 1);
-    await renameLater(home, "freezer", "chest");
+    await plantOldRename(home, "freezer", "chest");
     await bringBack();
     expect((await home.state("chest")).values).toEqual({ on: 1 });
   });
@@ -176,33 +159,16 @@ describe("a pending rename", () => {
     await home.add("wet", { kind: "switch", virtual: true });
     await home.add("pump", { kind: "switch", gpio: 17, afterRestart: "on" }, 1);
     const bringBack = await switchOff(home, 1);
-    await renameLater(home);
+    await plantOldRename(home);
     await change(home);
     expect(await bringBack()).toEqual([]);
-    await expectNothingPending(home);
-  });
-
-  it("is undone on a node that has applied it unseen", async () => {
-    const home = await homeWithBlockedPump(1);
-    const bringBack = await cutOff(home, 1);
-    await renameLater(home);
-    await home.run(1_000);
-    await home.end(2);
-    await bringBack();
-    expect(await home.names(1)).toContain("well-pump");
-    home.mesh.hub.partition([[nodeIdOf(2)], [nodeIdOf(0), nodeIdOf(1)]]);
-    await home.begin(2);
-    await home.run(GONE_MS);
-    await home.call(cancelDeviceChange, { name: "well-pump" }, { at: 2 });
-    expect(await bringBack()).toEqual([]);
-    await expectToRunOnceUnblocked(home, "pump");
     await expectNothingPending(home);
   });
 
   it("leaves the block in place if its node has given the new name to another device", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await cutOff(home, 1);
-    await renameLater(home, "pump", "well");
+    await plantOldRename(home, "pump", "well");
     await home.add("well", { kind: "switch", gpio: 22 }, 1);
     expect(await bringBack()).toEqual([]);
     expect((await home.call(getDevice, { name: "pump" })).pending).toMatchObject({
@@ -214,35 +180,37 @@ describe("a pending rename", () => {
     await expectToRunOnceUnblocked(home, "well");
   });
 
-  it("keeps the device's last known values", async () => {
-    const home = await Home.start(2);
-    await home.add("air", AIR, 1);
-    await home.run(70_000);
-    await switchOff(home, 1);
-    expect((await renameLater(home, "air", "attic")).state.lastKnown?.values).toEqual({ temperature: 20 });
-  });
-
   it("names the command that lets the device move off its dead node", async () => {
     const home = await homeWithBlockedPump(1);
     await switchOff(home, 1);
-    await renameLater(home);
-    await expect(move(home, "well-pump", 2)).rejects.toThrow("pictl devices rename well-pump pump");
-    await rename(home, "well-pump", "pump");
+    await plantOldRename(home);
+    await expect(move(home, "well-pump", 2)).rejects.toThrow("pictl devices cancel well-pump");
+    await home.call(cancelDeviceChange, { name: "well-pump" });
     await move(home, "pump", 2);
-    await rename(home, "pump", "well-pump");
-    await expectToRunOnceUnblocked(home, "well-pump");
+    await expectToRunOnceUnblocked(home, "pump");
   });
 
   it("keeps the old name taken on its node", async () => {
     const home = await homeWithBlockedPump(1);
-    await home.add("fountain", { kind: "switch", gpio: 18 }, 1);
     await switchOff(home, 1);
-    await renameLater(home);
-    await expect(renameLater(home, "fountain", "pump")).rejects.toThrow("still has a device called pump");
+    await plantOldRename(home);
     await expect(
       home.call(createDevice, { name: "pump", node: nodeIdOf(1), kind: "number", ...PENDING }),
     ).rejects.toThrow("still has a device called pump");
   });
+});
+
+it("a room that a device gets on its former node during a move is listed until it is given again", async () => {
+  const home = await Home.start(3);
+  await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+  const bringBack = await cutOff(home, 1);
+  await moveLater(home);
+  await home.call(updateDevice, { name: "pump", room: "Cellar" }, { at: 1 });
+  await bringBack();
+  expect(await home.problems(1)).toMatchObject([{ text: expect.stringContaining("room: Cellar, now none") }]);
+  await home.call(updateDevice, { name: "pump", room: "Cellar" });
+  await home.run(1_000);
+  expect(await home.problems(1)).toEqual([]);
 });
 
 describe.each(OUTAGES)("a move to a node that is %s", (_outage, takeDown) => {

@@ -1,9 +1,4 @@
-import {
-  createDevice,
-  type DeviceSettings,
-  renameDevice,
-  updateDevice,
-} from "@pi-controller/devices/contract";
+import { createDevice, type DeviceSettings, updateDevice } from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import type { Board } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -124,11 +119,6 @@ describe.each<[string, string, (home: Home, mode?: "cool") => Promise<unknown>]>
 
   it("is a problem if it has such a pin already", async () => {
     expect(await problemsOf(await stored())).toContain("pulled on load");
-  });
-
-  it("follows a rename of such an output", async () => {
-    const renamed = await (await stored()).call(renameDevice, { name: "load", newName: "other" });
-    expect(renamed.warnings ?? []).toEqual([]);
   });
 
   it("follows a move of such an output", async () => {

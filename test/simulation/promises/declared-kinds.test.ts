@@ -33,7 +33,9 @@ it("finds every declaration in a contract", () => {
     "!(*.test|*.fixture|*.example).ts",
     /const (\w+) = (?:plainKind\(\s*)?defineResource\(/g,
   );
-  expect(declared.map(({ exportedAs }) => exportedAs).toSorted()).toEqual(names.toSorted());
+  // Users see that record only as a device's name, and change it with `devices.rename`.
+  const internal = ["deviceNames"];
+  expect([...declared.map(({ exportedAs }) => exportedAs), ...internal].toSorted()).toEqual(names.toSorted());
 });
 
 it("runs describeKind on every kind", () => {

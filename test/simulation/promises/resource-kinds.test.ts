@@ -18,6 +18,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It is in the resource store, and runs describeKind": [
     "view",
+    "device-name",
     "backup-schedule",
     "clock-policy",
     "debian-update-window",

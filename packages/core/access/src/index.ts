@@ -16,6 +16,7 @@ export {
   type GatewayCallOptions,
   type GatewayLimits,
   type KnownCaller,
+  type ObjectNames,
 } from "./gateway/gateway.ts";
 export { AccessHistory } from "./history/access-history.ts";
 export { historyProcedures } from "./history/procedures.ts";

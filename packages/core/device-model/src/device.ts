@@ -2,10 +2,11 @@ import { displayNameSchema, dnsLabelSchema, nodeIdSchema, timestampSchema } from
 import * as z from "zod";
 import { type DeviceClass, deviceClasses } from "./classes.ts";
 import type { Onset } from "./demand.ts";
+import { anyFormulaSchema } from "./formula-names.ts";
 import { protectionSchema } from "./protection.ts";
 
-/** Unique in the mesh, and never changed: roles, rules and history refer to a device by it. */
-export const deviceNameSchema = dnsLabelSchema;
+/** Refers to a device. It is a schema of its own, because the API finds the fields to translate by it: see `names.ts`. */
+export const deviceNameSchema = dnsLabelSchema.clone();
 
 export const deviceKindSchema = z.enum([
   "switch",
@@ -31,6 +32,14 @@ export const channelNameSchema = z
   .regex(
     /^[a-z][a-z0-9_]{0,31}$/,
     "must be a channel such as temperature, of up to 32 lower-case letters, digits and _",
+  );
+
+/** A device, or one of its channels. */
+export const channelReferenceSchema = z
+  .string()
+  .regex(
+    /^[a-z0-9][a-z0-9-]{0,62}(\.[a-z][a-z0-9_]{0,31})?$/,
+    "must be a device such as cellar, or a channel such as cellar.humidity",
   );
 
 /**
@@ -111,7 +120,7 @@ export const deviceInfoSchema = z.object({
   /** Unique in the mesh. Paths, rules and roles refer to the device by it. */
   name: deviceNameSchema,
   /** Its name in MQTT topics and Home Assistant, if that differs. Renaming a device keeps it. */
-  topicName: deviceNameSchema.optional(),
+  topicName: dnsLabelSchema.optional(),
   /** The name that people see. */
   displayName: displayNameSchema,
   /** The room that it is shown in. */
@@ -137,7 +146,7 @@ export const deviceInfoSchema = z.object({
   /** Where a sensor without a chip gets its values from. With `api`, its state has a value for as long as that is fresh. */
   source: z.enum(["api", "command"]).optional(),
   /** The formula of a sensor that computes its value from other devices. */
-  formula: z.string().optional(),
+  formula: anyFormulaSchema.optional(),
   /** Whether a reported value stays until the next one, however old it is. */
   neverStale: z.boolean().optional(),
   /** How long a reported value counts, if its sensor sets that. */
@@ -170,7 +179,10 @@ export const deviceInfoSchema = z.object({
   /** Set on the sensor that stands for its node. Nobody can add, change or delete it. */
   isNode: z.literal(true).optional(),
 });
-export type DeviceInfo = z.infer<typeof deviceInfoSchema>;
+export type DeviceInfo = z.infer<typeof deviceInfoSchema> & {
+  /** Only inside the peer, where `name` is the device's id: its present name, if that differs. */
+  readonly renamedTo?: string;
+};
 
 /** `online` comes first, so that a node's name alone means whether it is online. */
 const NODE_CHANNELS: Channel[] = [

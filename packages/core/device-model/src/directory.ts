@@ -58,6 +58,8 @@ export interface DeviceDirectory {
   list(): readonly DeviceInfo[];
   /** Also finds the sensor that stands for a node, as `stateOf` and `watch` do. */
   get(name: string): DeviceInfo | undefined;
+  /** What to call a device in a sentence, even after its deletion. Everything else here takes and gives ids: see `names.ts`. */
+  nameOf(this: void, id: string): string;
   /** Why no thermostat may begin to heat with this output, if its pin would switch it on while its Pi is shut down. */
   heatingRefusalOf(output: string): Promise<string | undefined>;
   /** Calls back when a device anywhere may have been added, changed or deleted. */

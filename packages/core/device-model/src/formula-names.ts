@@ -5,7 +5,12 @@ import type { DeviceInfo } from "./device.ts";
 
 export const MAX_FORMULA_LENGTH = 500;
 
-export const formulaSchema = z.string().min(1).max(MAX_FORMULA_LENGTH);
+/** Without the limits, which a stored formula can exceed once it is shown with longer names. */
+export const anyFormulaSchema = z.string();
+export const formulaSchema = anyFormulaSchema.min(1).max(MAX_FORMULA_LENGTH);
+
+/** A text with formulas between braces. */
+export const textWithFormulasSchema = z.string();
 
 /** The functions that sum their operand over time. */
 const TOTAL_FUNCTIONS = ["energy", "integral", "runtime"] as const;
@@ -106,28 +111,42 @@ export interface Renaming {
   readonly to: string;
 }
 
-/** Replaces a device's name, and leaves everything else as it was typed. */
-export function renameInFormula(formula: string, { from, to }: Renaming): string {
-  if (formula === from) return to;
-  // A name such as 2m or not would be read as something else.
-  const [, first, ...rest] = formulaTokens(`(${to})`);
-  const isPlain = first?.type === "name" && rest.length === 1;
+/** Gives the name that replaces a device's. */
+export type Rename = (name: string) => string;
+
+/** Replaces the names of devices, and leaves everything else as it was typed. */
+export function mapFormula(formula: string, rename: Rename): string {
+  if (isDeviceName(formula)) return rename(formula);
   return formulaTokens(formula)
-    .filter((token) => token.type === "name" && referenceOf(token).device === from)
+    .filter(({ type }) => type === "name")
     .reduceRight((text, token) => {
-      const { channel } = referenceOf(token);
-      const reference = `${isPlain ? to : `'${to}'`}${channel === undefined ? "" : `.${channel}`}`;
+      const { channel, device } = referenceOf(token);
+      const name = rename(device);
+      if (name === device) return text;
+      const reference = `${quotedIfNeeded(name)}${channel === undefined ? "" : `.${channel}`}`;
       return text.slice(0, token.at) + reference + text.slice(token.at + token.text.length);
     }, formula);
 }
 
+/** A name such as 2m or not would be read as something else. */
+function quotedIfNeeded(name: string): string {
+  const [, first, ...rest] = formulaTokens(`(${name})`);
+  return first?.type === "name" && rest.length === 1 ? name : `'${name}'`;
+}
+
 /** Likewise for the formulas between braces in an alert's title or text. */
-export function renameInText(text: string, renaming: Renaming): string {
+export function mapText(text: string, rename: Rename): string {
   return text.replace(PLACEHOLDER, (typed, _literal, formula?: string) =>
-    formula === undefined
-      ? typed
-      : typed.replace(formula.trim(), () => renameInFormula(formula.trim(), renaming)),
+    formula === undefined ? typed : typed.replace(formula.trim(), () => mapFormula(formula.trim(), rename)),
   );
+}
+
+export function renameInFormula(formula: string, { from, to }: Renaming): string {
+  return mapFormula(formula, (name) => (name === from ? to : name));
+}
+
+export function renameInText(text: string, { from, to }: Renaming): string {
+  return mapText(text, (name) => (name === from ? to : name));
 }
 
 /** These devices, and all that they read through any number of formula sensors. It ends even if those form a cycle. */

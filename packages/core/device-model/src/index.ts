@@ -6,6 +6,7 @@ export type * from "./demand.ts";
 export * from "./device.ts";
 export type * from "./directory.ts";
 export * from "./formula-names.ts";
+export * from "./names.ts";
 export * from "./protection.ts";
 export * from "./quantities.ts";
 export * from "./sensor.ts";

@@ -48,7 +48,7 @@ export interface InputListener {
 
 export interface InputComponents {
   readonly clock: Clock;
-  readonly devices: Pick<DeviceDirectory, "get" | "observe" | "stateOf" | "watch">;
+  readonly devices: Pick<DeviceDirectory, "get" | "nameOf" | "observe" | "stateOf" | "watch">;
   readonly now: () => number;
   /** How much longer to wait for a device whose node has announced a restart. By default, not at all. */
   readonly restartGraceMs?: (device: string) => number;
@@ -211,7 +211,7 @@ export class Input {
   }
 
   #whyMissing({ cover, problem, status, values, warning }: DeviceState): string {
-    const { device } = this.#options;
+    const device = this.#components.devices.nameOf(this.#options.device);
     const detail = (text: string | undefined) => (text === undefined ? "" : `: ${text}`);
     if (status === "failed") return `${device} has failed${detail(problem)}`;
     if (status !== "ok" || this.#channel === undefined)
@@ -278,7 +278,7 @@ export class Input {
   }
 
   #silence(): string {
-    const { device } = this.#options;
+    const device = this.#components.devices.nameOf(this.#options.device);
     const hasOwnAge = this.#info?.source === "api" && this.#info.channels.length > 1;
     const what = (hasOwnAge ? this.#channel?.name : undefined) ?? "reading";
     return this.#hasHadValue

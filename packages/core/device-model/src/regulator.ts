@@ -8,7 +8,7 @@ import type { Regulation, RegulatorSettings, Setpoint } from "./thermostat.ts";
 
 export interface RegulatorComponents {
   readonly clock: Clock;
-  readonly devices: Pick<DeviceDirectory, "demand" | "get" | "observe" | "stateOf" | "watch">;
+  readonly devices: Pick<DeviceDirectory, "demand" | "get" | "nameOf" | "observe" | "stateOf" | "watch">;
   readonly now: () => number;
   /** Called when it has switched its output. */
   readonly onSwitched?: () => void;

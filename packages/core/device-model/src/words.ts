@@ -181,14 +181,16 @@ function commandsTowards(position: number | undefined): readonly unknown[] {
 /** The display name of a device or a rule. Without one, `solar-pump` is shown as `Solar pump`. */
 export function titleOf({
   name,
-  displayName = name,
+  renamedTo = name,
+  displayName = renamedTo,
   isNode = false,
 }: {
   readonly name: string;
+  readonly renamedTo?: string | undefined;
   readonly displayName?: string | undefined;
   readonly isNode?: boolean | undefined;
 }): string {
-  return displayName === name && !isNode
-    ? name.charAt(0).toUpperCase() + name.slice(1).replaceAll("-", " ")
+  return displayName === renamedTo && !isNode
+    ? renamedTo.charAt(0).toUpperCase() + renamedTo.slice(1).replaceAll("-", " ")
     : displayName;
 }

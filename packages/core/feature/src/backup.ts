@@ -27,6 +27,8 @@ export interface BackupPart<Saved = unknown> {
   readonly grantsAccess?: boolean;
   /** The words before an object's name in the steps of a recovery, such as "Restore device". */
   readonly stepTitle?: string;
+  /** What users call the object with this name, if that can differ. Lists show it, and users choose by it. */
+  shownNameOf?(this: void, name: string): string;
   /** The kind of its objects' signed records, whose keys end with the object's name. Backups and replacements find `suspects` by it. */
   readonly signedKind?: string;
   /** Likewise for their pending changes, if `ofNode` gives the objects as those will leave them. */

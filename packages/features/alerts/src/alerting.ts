@@ -1,3 +1,4 @@
+import { nameOf } from "@pi-controller/device-model";
 import { Reconciler, repeat, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type MeshEvent, type NodeId } from "@pi-controller/schema";
 import type { ChannelStore, StoredChannel } from "./channels/channel-store.ts";
@@ -221,7 +222,8 @@ export class Alerting implements Service {
     if (this.#workers.size > 0) departures.onEvent(event);
     const alert = alertOfEvent(event, {
       node: (id) => nodes.nameOf(id),
-      device: (name) => devices.get(name),
+      device: (id) => devices.get(id),
+      deviceCalled: (name) => devices.list().find((info) => nameOf(info) === name),
     });
     if (alert === undefined) return;
     const channels = store

@@ -40,7 +40,7 @@ export interface PageAddress {
 export interface AlertsPorts {
   /** The findings of all features on this node. */
   readonly findings: Required<Pick<ProblemSource, "current" | "observe">>;
-  readonly devices: Pick<DeviceDirectory, "get">;
+  readonly devices: Pick<DeviceDirectory, "get" | "list">;
   /** Where people open this node's web UI. Undefined while that is not known. */
   readonly pageAddress: () => PageAddress | undefined;
   /** Calls back with the events of all features and nodes. */

@@ -67,19 +67,30 @@ export async function restorePart(
   };
   const saved = savedDataOf(part, backup);
   const comparison = await part.compare(saved, request);
+  const shown = (compared: PartComparison) => withShownNames(compared, part);
   const chosen =
     names === undefined && isFromBeforeTheft(components, backup)
       ? withoutUnsafe(
-          comparison,
-          await part.compare(saved, { ...request, stolen: true }),
-          leftOutOf(part, backup),
+          shown(comparison),
+          shown(await part.compare(saved, { ...request, stolen: true })),
+          leftOutOf(part, backup).map((name) => part.shownNameOf?.(name) ?? name),
         )
-      : choose(comparison, names);
+      : choose(shown(comparison), names);
   if (dryRun) return { madeAt, changes: chosen.map(plannedChange) };
   for (const difference of chosen) if ("apply" in difference) difference.validate?.();
   const changes: Change[] = [];
   for (const difference of chosen) changes.push(await restoreDifference(difference));
   return { madeAt, changes };
+}
+
+function withShownNames(
+  { differences, names }: PartComparison,
+  { shownNameOf = (name) => name }: BackupPart,
+): PartComparison {
+  return {
+    names: names.map((name) => shownNameOf(name)),
+    differences: differences.map((each) => ({ ...each, name: shownNameOf(each.name) })),
+  };
 }
 
 function findPart(parts: readonly ComparablePart[], name: string): ComparablePart {

@@ -23,16 +23,17 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
     name: "devices",
     description: "Devices and their settings",
     stepTitle: "Restore device",
+    shownNameOf: components.names.nameOf,
     schema: z.array(savedDeviceSchema),
     save: async () => (await restoring()).devicesToSave(components),
     async ofNode({ id }, earlier = []) {
       const gone = earlier.filter(({ name }) => components.catalog.find(name) === undefined);
       return [...(await (await restoring()).devicesOf(components, id)), ...gone];
     },
-    remarks: (saved, request) => [
-      ...meterRemarks(saved),
-      ...(isOnNewCard(request) ? readingRemarks(saved) : []),
-    ],
+    remarks(saved, request) {
+      const shown = saved.map((device) => ({ ...device, name: components.names.nameOf(device.name) }));
+      return [...meterRemarks(shown), ...(isOnNewCard(request) ? readingRemarks(shown) : [])];
+    },
     restore: async (saved) => (await restoring()).keepAsLost(components, saved),
     replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
     countKeptFor: (lost) =>
@@ -86,6 +87,7 @@ export function outputsBackupPart(components: BackupComponents): BackupPart<Star
     name: "outputs",
     description: "Which outputs are switched on after a restore",
     stepTitle: "Switch on",
+    shownNameOf: components.names.nameOf,
     schema: z.array(startingOutputSchema),
     async save() {
       const saved = (await startingOutputs()).outputsToStart(components);
@@ -102,7 +104,9 @@ export function outputsBackupPart(components: BackupComponents): BackupPart<Star
         request,
       ),
     remarks(saved, request) {
-      const names = saved.filter((each) => !mayStart(request) || !startsOn(each)).map(({ name }) => name);
+      const names = saved
+        .filter((each) => !mayStart(request) || !startsOn(each))
+        .map(({ name }) => components.names.nameOf(name));
       if (names.length === 0 || !isOnNewCard(request)) return [];
       return [`These outputs begin off. Switch on those that should run: ${names.join(", ")}.`];
     },

@@ -3,7 +3,7 @@ import { isGone } from "@pi-controller/procedures";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { PendingChange } from "./contract/index.ts";
-import { infoOf } from "./device-info.ts";
+import { infoOf, withPresentName } from "./device-info.ts";
 import { deletionsCollection } from "./migrations/deletions.ts";
 import type { DevicesContext } from "./ports.ts";
 import {
@@ -30,7 +30,7 @@ export type Namesakes = readonly [preferred: CatalogEntry, ...duplicates: Catalo
 type Index = ReadonlyMap<string, Namesakes>;
 
 export interface CatalogComponents
-  extends Pick<DevicesContext, "documents" | "logger" | "membership" | "network" | "roster"> {
+  extends Pick<DevicesContext, "documents" | "logger" | "membership" | "names" | "network" | "roster"> {
   readonly trust: Pick<DevicesContext["trust"], "observe">;
   /** This node's devices, from its own file. */
   readonly ownRecords: () => readonly DeviceRecord[];
@@ -46,6 +46,8 @@ export class DeviceCatalog {
   readonly #nodeSources = new Map<NodeId, Unsubscribe>();
   /** Records are immutable, so an unchanged device keeps its entry, and entries can be compared by identity. */
   readonly #entries = new WeakMap<StoredDevice, CatalogEntry>();
+  /** Likewise for the entries of renamed devices, by their entries without the new name. */
+  readonly #renamed = new WeakMap<CatalogEntry, CatalogEntry>();
   #observers = 0;
   #cached: Index | undefined;
   #cachedNodes: ReadonlyMap<string, DeviceInfo> | undefined;
@@ -55,7 +57,7 @@ export class DeviceCatalog {
     this.#changed = new Emitter((error) => components.logger.error({ error }, "A device observer failed"));
   }
 
-  /** In order of name. */
+  /** By id, in order. */
   all(): Index {
     return this.#cached ?? this.#read();
   }
@@ -128,11 +130,12 @@ export class DeviceCatalog {
   }
 
   #follow(): void {
-    const { documents, membership, roster, trust } = this.#components;
+    const { documents, membership, names, roster, trust } = this.#components;
     const refresh = () => this.refresh();
     this.#sources.add(
       trust.observe(refresh),
       membership.observe(refresh),
+      names.observe(refresh),
       roster.observe(refresh),
       documents.mesh.collection(deletionsCollection).observe(refresh),
     );
@@ -185,7 +188,7 @@ export class DeviceCatalog {
 
   /** A node without a name has not reached the roster yet. After a split, a name can belong to two, and one that is up gets it. */
   #readNodes(): ReadonlyMap<string, DeviceInfo> {
-    const { membership } = this.#components;
+    const { membership, names } = this.#components;
     const taken = this.all();
     const rankOf = (id: NodeId) => Number(isGone(membership, id));
     const nodes = membership
@@ -196,12 +199,22 @@ export class DeviceCatalog {
         (one, other) =>
           compare(one.name, other.name) || rankOf(one.id) - rankOf(other.id) || compare(one.id, other.id),
       );
-    return nodeDevicesOf(nodes, (name) => taken.has(name));
+    return nodeDevicesOf(nodes, (name) => taken.has(name) || names.nameOf(name) !== name);
   }
 
   #entriesOf(node: NodeId): readonly CatalogEntry[] {
     const published = this.#recordsOf(node).map((record) => this.#entryOf(record, node));
-    return this.#components.overlay(node, published);
+    return this.#components.overlay(node, published).map((entry) => this.#withPresentName(entry));
+  }
+
+  #withPresentName(entry: CatalogEntry): CatalogEntry {
+    const name = this.#components.names.nameOf(entry.record.name);
+    if (name === entry.record.name) return entry;
+    const known = this.#renamed.get(entry);
+    if (known?.info.renamedTo === name) return known;
+    const renamed = { ...entry, info: withPresentName(entry.info, entry.record, name) };
+    this.#renamed.set(entry, renamed);
+    return renamed;
   }
 
   #recordsOf(node: NodeId): readonly StoredDevice[] {

@@ -2,9 +2,9 @@ import type { Requester } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { DeviceCatalog } from "./catalog.ts";
 import { type DeviceEdit, type Effect, effectsOf } from "./effects.ts";
-import type { DevicesPorts } from "./ports.ts";
+import type { DevicesContext, DevicesPorts } from "./ports.ts";
 
-interface Components extends Pick<DevicesPorts, "ruleUses"> {
+interface Components extends Pick<DevicesPorts, "ruleUses">, Pick<DevicesContext, "names"> {
   readonly catalog: Pick<DeviceCatalog, "all">;
 }
 
@@ -24,7 +24,7 @@ export function demandEffects(components: Components, requester: Requester, edit
   }
 }
 
-export function effectsInMesh({ catalog, ruleUses }: Components, edit: DeviceEdit): Effect[] {
+export function effectsInMesh({ catalog, names, ruleUses }: Components, edit: DeviceEdit): Effect[] {
   const devices = [...catalog.all().values()].flat().map(({ node, record }) => ({ ...record, node }));
-  return effectsOf(edit, { devices, rules: ruleUses() });
+  return effectsOf(edit, { devices, rules: ruleUses(), nameOf: names.nameOf });
 }

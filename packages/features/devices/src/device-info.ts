@@ -1,4 +1,4 @@
-import { type Channel, type DeviceInfo, wordsOfClass } from "@pi-controller/device-model";
+import { type Channel, type DeviceInfo, type DeviceNames, wordsOfClass } from "@pi-controller/device-model";
 import type { NodeId } from "@pi-controller/schema";
 import { coverAbilities, settingDefaults, sidesOf } from "./contract/index.ts";
 import { lacksTimer } from "./mqtt/address.ts";
@@ -48,6 +48,21 @@ export function infoOf(record: Omit<DeviceRecord, "id" | "revision">, node: Node
     ...(kind === "cover" && { cover: coverAbilities(settings) }),
     ...(definedByRule !== undefined && { definedByRule }),
   };
+}
+
+/** Like `infoOf`, for a device that is shown to users. */
+export function shownInfoOf(
+  record: DeviceRecord,
+  node: NodeId,
+  names: Pick<DeviceNames, "nameOf">,
+): DeviceInfo {
+  return withPresentName(infoOf(record, node), record, names.nameOf(record.name));
+}
+
+export function withPresentName(info: DeviceInfo, { settings }: DeviceRecord, name: string): DeviceInfo {
+  if (name === info.name) return info;
+  const { displayName = name } = settings;
+  return { ...info, renamedTo: name, displayName, topicName: info.topicName ?? info.name };
 }
 
 /** A record's channels with their owner's labels. These are not stored in the channels, so that changing one disturbs nothing. */

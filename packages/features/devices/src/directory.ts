@@ -28,7 +28,8 @@ import type { RemoteStates } from "./remote/remote-states.ts";
 import type { RuleDefinitions } from "./rule-definitions.ts";
 import { deviceNotFound, UNKNOWN } from "./states.ts";
 
-export interface DirectoryComponents extends Pick<DevicesContext, "boardOf" | "logger" | "network"> {
+export interface DirectoryComponents
+  extends Pick<DevicesContext, "boardOf" | "logger" | "names" | "network"> {
   readonly blocks: RuleBlocks;
   readonly catalog: DeviceCatalog;
   readonly demands: Pick<Demands, "presentNameOf" | "set">;
@@ -57,6 +58,7 @@ export class MeshDirectory implements DeviceDirectory {
   readonly blocks: RuleBlocks;
   readonly handOver: RuleHandOver;
   readonly snapshots: Snapshots;
+  readonly nameOf: DeviceDirectory["nameOf"];
   readonly #components: DirectoryComponents;
   readonly #firstUpdates: Emitter<Update>;
   readonly #updates: Emitter<Update>;
@@ -74,6 +76,7 @@ export class MeshDirectory implements DeviceDirectory {
     this.blocks = components.blocks;
     this.handOver = components.handOver;
     this.snapshots = components.snapshots;
+    this.nameOf = components.names.nameOf;
     this.#firstUpdates = new Emitter(this.#onError);
     this.#updates = new Emitter(this.#onError);
     this.#localUpdates = new Emitter(this.#onError);
@@ -91,7 +94,13 @@ export class MeshDirectory implements DeviceDirectory {
   async heatingRefusalOf(output: string): Promise<string | undefined> {
     const { heatingRefusalOf, publishedPullsOf } = await import("./kinds/boot-check.ts");
     const entry = this.#components.catalog.find(output);
-    return entry && heatingRefusalOf(entry.record, publishedPullsOf(this.#components, entry.node));
+    return (
+      entry &&
+      heatingRefusalOf(
+        { ...entry.record, name: this.nameOf(output) },
+        publishedPullsOf(this.#components, entry.node),
+      )
+    );
   }
 
   observe(listener: () => void): Unsubscribe {

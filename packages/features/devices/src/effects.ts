@@ -37,12 +37,18 @@ export interface DeviceEdit {
 export interface Surroundings {
   readonly devices: readonly PlacedDevice[];
   readonly rules: readonly DeviceUse[];
+  readonly nameOf?: (id: string) => string;
 }
 
 export interface Effect {
   /** Completes "The change affects". */
   readonly label: string;
   readonly rights: readonly Access[];
+}
+
+/** Its label still lacks the name of this device. */
+interface Finding extends Effect {
+  readonly device?: string;
 }
 
 /** Settings that only decide when a device switches. Rules and blocks work whatever these are; any other setting may break them. */
@@ -83,7 +89,11 @@ export function effectsOf(edit: DeviceEdit, surroundings: Surroundings): Effect[
     ...versions.flatMap((each) => interlockEffect(each, surroundings)),
     ...(before === undefined ? [] : tripEffect(before)),
     ...(isRewired ? dependentsOf(versions[0], surroundings) : []),
-  ];
+  ].map(({ device, ...effect }: Finding) =>
+    device === undefined
+      ? effect
+      : { ...effect, label: `${effect.label} ${surroundings.nameOf?.(device) ?? device}` },
+  );
 }
 
 function changedSettings({ after, before, setsCount }: DeviceEdit): SettingName[] {
@@ -122,13 +132,13 @@ function behaviourOf(device: PlacedDevice): Partial<Record<SettingName, unknown>
   };
 }
 
-function ownEffects({ after, before }: DeviceEdit, changed: readonly SettingName[]): Effect[] {
+function ownEffects({ after, before }: DeviceEdit, changed: readonly SettingName[]): Finding[] {
   if (after === undefined) return [];
   const { afterRestart, kind } = after.settings;
   const isOperable = isOutput(kind) || kind === "cover" || kind === "number";
-  const effects: Effect[] = [];
+  const effects: Finding[] = [];
   if (before === undefined ? afterRestart === "on" : isOperable)
-    effects.push({ label: `the state of ${after.name}`, rights: [operating(after.name)] });
+    effects.push({ label: "the state of", device: after.name, rights: [operating(after.name)] });
   if (before !== undefined && changed.some((setting) => PINS.includes(setting)))
     effects.push({ label: "other hardware", rights: [{ verb: "create", resource: "devices" }] });
   const isReaddressed = before?.node !== after.node || changed.some((setting) => ADDRESS.includes(setting));
@@ -137,38 +147,37 @@ function ownEffects({ after, before }: DeviceEdit, changed: readonly SettingName
   return effects;
 }
 
-function thermostatUse({ name, settings }: PlacedDevice): DeviceUse[] {
+function thermostatUse({ name, settings }: PlacedDevice): Finding[] {
   const { sensor } = settings;
   const outputs = sidesOf(settings).map(({ output }) => output);
   if (outputs.length === 0 || sensor === undefined) return [];
   return [
     {
-      label: `the thermostat ${name}`,
-      inputs: [sensor],
-      outputs,
+      label: "the thermostat",
+      device: name,
       rights: [seeing(sensor), ...outputs.map(operating)],
     },
   ];
 }
 
 /** A formula's value gives its inputs away. */
-function formulaEffect({ name, settings: { formula } }: PlacedDevice): Effect[] {
+function formulaEffect({ name, settings: { formula } }: PlacedDevice): Finding[] {
   return formula === undefined
     ? []
-    : [{ label: `the formula of ${name}`, rights: devicesInFormula(formula).map(seeing) }];
+    : [{ label: "the formula of", device: name, rights: devicesInFormula(formula).map(seeing) }];
 }
 
 /** So does a display. */
-function textEffect({ name, settings: { text } }: PlacedDevice): Effect[] {
+function textEffect({ name, settings: { text } }: PlacedDevice): Finding[] {
   const inputs = formulasInText(text).flatMap((formula) => devicesInFormula(formula));
-  return inputs.length === 0 ? [] : [{ label: `the text of ${name}`, rights: inputs.map(seeing) }];
+  return inputs.length === 0 ? [] : [{ label: "the text of", device: name, rights: inputs.map(seeing) }];
 }
 
 /** A member switches the others off, and one that leaves can be on together with them. */
 function interlockEffect(
   { name, node, settings: { interlock } }: PlacedDevice,
   { devices }: Surroundings,
-): Effect[] {
+): Finding[] {
   if (interlock === undefined) return [];
   const partners = devices.filter(
     (each) => each.node === node && each.name !== name && each.settings.interlock === interlock,
@@ -177,16 +186,16 @@ function interlockEffect(
 }
 
 /** Any edit counts, because it can restart the time after which the output trips. */
-function tripEffect(device: PlacedDevice): Effect[] {
+function tripEffect(device: PlacedDevice): Finding[] {
   const { riseWithinSeconds } = device.settings;
   const canTrip =
     device.protection?.trip !== undefined || tripsAtLimit(device) || riseWithinSeconds !== undefined;
   const outputs = canTrip ? protectedOutputsOf(device.name, device.settings) : [];
-  return outputs.map((output) => ({ label: `the trip of ${output}`, rights: [resetting(output)] }));
+  return outputs.map((output) => ({ label: "the trip of", device: output, rights: [resetting(output)] }));
 }
 
 /** Rules, formulas and thermostats refer to a device by name, so they also depend on a new device that takes that name. */
-function dependentsOf({ name, protection }: PlacedDevice, { devices, rules }: Surroundings): Effect[] {
+function dependentsOf({ name, protection }: PlacedDevice, { devices, rules }: Surroundings): Finding[] {
   const readers = readersOf(name, devices);
   const read = [name, ...readers.map((each) => each.name)];
   const isBlockable = (protection?.rules.length ?? 0) > 0;
@@ -195,7 +204,7 @@ function dependentsOf({ name, protection }: PlacedDevice, { devices, rules }: Su
     ...rules.filter(
       ({ inputs, outputs }) => outputs.includes(name) || inputs.some((each) => read.includes(each)),
     ),
-    ...(isBlockable ? [{ label: `the blocks of ${name}`, rights: [lifting(name)] }] : []),
+    ...(isBlockable ? [{ label: "the blocks of", device: name, rights: [lifting(name)] }] : []),
   ];
 }
 

@@ -1,4 +1,4 @@
-import type { DeviceDirectory } from "@pi-controller/device-model";
+import { type DeviceDirectory, ORIGINAL_NAMES } from "@pi-controller/device-model";
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
@@ -15,6 +15,8 @@ import { HandOver } from "./hand-over.ts";
 import type { BootLevels } from "./local/boot-levels.ts";
 import type { LocalDevices, LocalDevicesComponents } from "./local/local-devices.ts";
 import { createDeletions } from "./migrations/deletions.ts";
+import type { DeviceNamesPorts } from "./names/feature.ts";
+import { refusalOfName } from "./names/refusal.ts";
 import type { NodeStates } from "./node-states.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import { deviceProblems, type Startup } from "./problems/source.ts";
@@ -41,12 +43,14 @@ export interface DevicesFeature extends Feature {
   };
   readonly isLeaving: ChangesLoader["isLeaving"];
   readonly forTemplates: () => Promise<TemplateDevices>;
+  readonly refusalOfName: DeviceNamesPorts["refusalOfName"];
   /** See `api/node-names.ts`. */
   readonly prepareNodeRename: DevicesApi["edits"]["prepareNodeRename"];
 }
 
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
-export function devicesFeature(context: DevicesContext, ports: DevicesPorts): DevicesFeature {
+export function devicesFeature(given: Omit<DevicesContext, "names">, ports: DevicesPorts): DevicesFeature {
+  const context = { ...given, names: ports.deviceNames ?? ORIGINAL_NAMES };
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
   const parts = createParts(context, ports, {
     copiedCard: () => copiedCard,
@@ -81,6 +85,7 @@ export function devicesFeature(context: DevicesContext, ports: DevicesPorts): De
       const { TemplateDevices } = await import("./template-instances.ts");
       return new TemplateDevices({ ...context, ...ports, catalog, local: () => local.load() });
     },
+    refusalOfName: (id, name) => refusalOfName({ ...context, ...ports, catalog }, id, name),
     prepareNodeRename: async (node, call) => (await api.load()).edits.prepareNodeRename(node, call),
     acceptKeyedReport: urls.accept,
     procedures: [

@@ -8,7 +8,6 @@ import {
   createReportUrl,
   deleteDevice,
   liftBlocks,
-  renameDevice,
   reportValues,
   resetDevice,
   setDevice,
@@ -57,15 +56,6 @@ export const checkAtOwner = procedure({
   output: z.null(),
   right: "authenticated",
   effect: "read",
-  at,
-});
-
-export const renameAtOwner = procedure({
-  name: "device-owner.rename",
-  summary: "Rename a device of this node",
-  input: renameDevice.input.pick({ name: true, newName: true }).extend({ node }),
-  output: ownedSchema,
-  right: renameDevice.right,
   at,
 });
 

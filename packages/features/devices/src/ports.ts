@@ -1,6 +1,7 @@
 import type {
   BrokerUse,
   DeviceBroker,
+  DeviceNames,
   DeviceUse,
   MeshAlarms,
   Renaming,
@@ -28,6 +29,7 @@ import type {
 import type { NodeClock, Unsubscribe } from "@pi-controller/runtime";
 import type { Access, ErrorCode, MeshEvent, NodeId } from "@pi-controller/schema";
 import type { manifest } from "./manifest.ts";
+import type { EditableNames } from "./names/feature.ts";
 
 interface Reserved {
   readonly record: ReservationRecord;
@@ -199,27 +201,20 @@ export interface DeviceRules {
   catchUp(): Promise<void>;
 }
 
-export interface RenamedGrants {
-  /** Takes back what the roles and API tokens were given, and nothing that they had before. Never rejects. */
-  undo(): Promise<void>;
-}
-
-/** Roles, API tokens and views. A rename saves them as the caller. */
+/** Roles, API tokens and views, which refer to a node's sensor by the node's name. */
 export interface NameReferences {
-  /** Gives the new name to the roles and tokens that have the old one. @throws MeshError if the caller may not, or the password is wrong */
-  grants(renaming: Renaming, password: string | undefined, call: CallContext): Promise<RenamedGrants>;
-  /** Never rejects. @returns a warning for each view that keeps the old name */
+  /** Saves the views as the caller. Never rejects. @returns a warning for each view that keeps the old name */
   views(renaming: Renaming, call: CallContext): Promise<string[]>;
   /** Which of the three name a device. */
-  using(
-    name: string,
-  ): Promise<{ readonly roles: boolean; readonly tokens: boolean; readonly views: boolean }>;
+  using(name: string): { readonly roles: boolean; readonly tokens: boolean; readonly views: boolean };
 }
 
 export interface DevicesPorts {
-  /** Without it, rules stay as they are when a device is moved or renamed. */
+  /** Without it, devices cannot be renamed. */
+  readonly deviceNames?: EditableNames;
+  /** Without it, rules stay as they are when a device is moved, or a node is renamed. */
   readonly rules?: DeviceRules;
-  /** Without it, views and roles keep a device's old name. */
+  /** Without it, views keep a node's old name. */
   readonly renameIn?: NameReferences;
   /** Without it, no device can be on MQTT. */
   readonly broker?: (use: BrokerUse) => Promise<DeviceBroker>;
@@ -275,6 +270,7 @@ export interface DevicesContext
   > {
   readonly documents: Pick<MeshContext["documents"], "mesh" | "node" | "own">;
   readonly events: Pick<MeshContext<typeof manifest>["events"], "emit">;
+  readonly names: DeviceNames;
   readonly roster: Pick<MeshContext["roster"], "lastMetrics" | "observe">;
   readonly signatures: SignedCollectionComponents["signatures"];
   readonly state: FeatureContext<typeof manifest>["state"];

@@ -10,7 +10,6 @@ import {
   createAtOwner,
   deleteAtOwner,
   liftAtOwner,
-  renameAtOwner,
   reportAtOwner,
   resetAtOwner,
   setAtOwner,
@@ -107,15 +106,6 @@ export function ownerProcedures(
       if (requester.refusal({ verb: "create", resource: "devices" }) !== undefined)
         demand(requester, { verb: "update", resource: "devices", name: record.name });
       await (await local.load()).editor.check(record, movedFrom);
-    }),
-    implement(renameAtOwner, async ({ name, newName }, { beginChange, requester }) => {
-      demand(requester, { verb: "create", resource: "devices" });
-      demand(requester, { verb: "delete", resource: "devices", name });
-      return (await local.load()).editor.rename(name, newName, {
-        by: requester.userName,
-        beginChange,
-        requester,
-      });
     }),
     implement(deleteAtOwner, async ({ endsGrants, name }, { beginChange, requester }) =>
       (await local.load()).editor.delete(name, {

@@ -198,6 +198,8 @@ export const changeSchema = z.object({
   move: z.string().optional(),
   /** For listing the device until its node has worked this out itself. */
   plan: deviceRecordSchema.pick({ channels: true, intervalSeconds: true, resource: true }).optional(),
+  /** For a deletion: the fingerprint of the labels that its author saw on the node. A move takes only those along. */
+  labelsSeen: z.string().max(16).optional(),
   /** The fingerprints of the versions of this part that it may replace. The first is what the node had published. */
   replaces: z.array(z.string().max(16)).min(1).max(MAX_REPLACED),
   savedAt: timestampSchema,

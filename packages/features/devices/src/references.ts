@@ -1,20 +1,12 @@
-// How other devices refer to one that is renamed.
+// How devices refer to each other.
 import { devicesInFormula, type Renaming, renameInFormula, renameInText } from "@pi-controller/device-model";
-import type { CatalogEntry, DeviceCatalog } from "./catalog.ts";
-import type { ChangesLoader } from "./changes/loader.ts";
 import type { DeviceSettings } from "./contract/index.ts";
 
 const THERMOSTAT_SETTINGS = ["sensor", "output", "heat", "cool"] as const;
 
-export interface FormerNameComponents {
-  readonly catalog: Pick<DeviceCatalog, "all">;
-  readonly changes: Pick<ChangesLoader, "loaded">;
-}
-
-/** The names that a device has last given up, unless another device has taken them. */
-export function formerNamesOf({ catalog, changes }: FormerNameComponents, device: CatalogEntry): string[] {
-  const names = new Set([device.record.formerName, changes.loaded?.formerNameOf(device)]);
-  return [...names].filter((name) => name !== undefined).filter((name) => !catalog.all().has(name));
+/** Whether a formula, thermostat or display names a device. */
+export function refersTo(settings: DeviceSettings, name: string): boolean {
+  return renamedSettings(settings, { from: name, to: `${name}-renamed` }) !== undefined;
 }
 
 /** The settings of a formula, thermostat or display that a rename changes. Undefined if there are none. */

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { describe, expect, it } from "vitest";
-import { createReportUrl, getDevice, getReportUrl, renameDevice, revokeReportUrl } from "./contract/index.ts";
+import { createReportUrl, getDevice, getReportUrl, revokeReportUrl } from "./contract/index.ts";
 import { revocationsCollection } from "./records.ts";
 import { keysCollection } from "./report-urls.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
@@ -26,13 +26,12 @@ describe("a report URL", () => {
     expect(await read()).toBe(2);
   });
 
-  it("follows a sensor off a dead node, and through a rename", async () => {
+  it("follows a sensor off a dead node", async () => {
     const { home, read, report } = await start();
     home.mesh.crash("b");
     await home.update("pond", { node: home.id("c") });
-    await home.mesh.call(renameDevice, { name: "pond", newName: "lake" });
     await report("c", 2);
-    expect(await read("lake")).toBe(2);
+    expect(await read()).toBe(2);
   });
 
   it("is not taken over from a copy that another member has altered", async () => {

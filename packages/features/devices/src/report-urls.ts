@@ -90,7 +90,7 @@ export class ReportUrls implements Service {
     const { apiUrls, now } = this.#components;
     demand(requester, { verb: "update", resource: "device-readings", name });
     const { id, settings } = this.#recordOf(name);
-    if (settings.source !== "api") throw deviceTakesNoReports(name);
+    if (settings.source !== "api") throw deviceTakesNoReports(this.#components.names.nameOf(name));
     const key = randomBytes(KEY_BYTES).toString("hex");
     // Revocations go by this time, so it has to rise whatever the clock says.
     const earlier = (await this.#read())
@@ -129,7 +129,8 @@ export class ReportUrls implements Service {
     await this.#edit((keys) => {
       const current = this.#unrevoked(keys).find(({ device }) => device === id) ?? saved;
       const key = { ...current, ...owner };
-      if (this.revocations.covering(key)) throw new MeshError("NOT_FOUND", `${name} has no report URL`);
+      if (this.revocations.covering(key))
+        throw new MeshError("NOT_FOUND", `${this.#components.names.nameOf(name)} has no report URL`);
       return [...keys.filter(({ device }) => device !== id), key];
     });
   }
@@ -153,7 +154,8 @@ export class ReportUrls implements Service {
 
   async revoke(name: string, { beginChange }: CallContext): Promise<void> {
     const { id } = this.#recordOf(name);
-    if (!(await this.status(name)).exists) throw new MeshError("NOT_FOUND", `${name} has no report URL`);
+    if (!(await this.status(name)).exists)
+      throw new MeshError("NOT_FOUND", `${this.#components.names.nameOf(name)} has no report URL`);
     beginChange?.();
     await this.#edit((keys) => keys.filter(({ device }) => device !== id));
   }

@@ -1,6 +1,6 @@
 import type { BackupPart, PartComparison } from "@pi-controller/feature/backup";
 import { expect, it } from "vitest";
-import { getDevice, operating, renameDevice, resetDevice } from "./contract/index.ts";
+import { getDevice, operating, resetDevice } from "./contract/index.ts";
 import type { BlockingRule } from "./ports.ts";
 import { devicesCollection } from "./records.ts";
 import type { SavedDevice } from "./saved-device.ts";
@@ -201,22 +201,23 @@ it("restores a device under its id, and with its name in Home Assistant", async 
     await DeviceMesh.start({ fan: virtualSwitch }),
     await DeviceMesh.start({ other: virtualSwitch }),
   ];
-  await old.mesh.call(renameDevice, { name: "fan", newName: "vent" });
   const saved = (await partOf(old).save()) ?? [];
   await restore(
     home,
-    saved.map((device) => ({ ...device, id: "1".repeat(26) })),
+    saved.map((device) => ({ ...device, id: "1".repeat(26), name: "vent", topicName: "fan" })),
   );
   expect(await partOf(home).save()).toContainEqual(
     expect.objectContaining({ id: "1".repeat(26), name: "vent", topicName: "fan" }),
   );
 });
 
-it("gives a restored device a new id if a renamed one still has the saved id", async () => {
+it("gives a restored device a new id if one of another name has the saved id", async () => {
   const home = await DeviceMesh.start({ fan: virtualSwitch });
   const saved = (await partOf(home).save()) ?? [];
-  await home.mesh.call(renameDevice, { name: "fan", newName: "vent" });
-  await restore(home, saved);
+  await restore(
+    home,
+    saved.map((device) => ({ ...device, name: "vent" })),
+  );
   expect(new Set((await partOf(home).save())?.map(({ id }) => id)).size).toBe(2);
 });
 

@@ -207,7 +207,7 @@ async function differenceOf(
 
 /** Adds a device to `wired`, unless another one there has its pin or address. @returns that clash, with advice */
 async function wire(
-  { membership, sensors }: BackupComponents,
+  { membership, names, sensors }: BackupComponents,
   { name, settings }: SavedDevice,
   node: NodeId,
   wired: Wired[],
@@ -221,6 +221,7 @@ async function wire(
     checkWiring(
       plan,
       wired.filter((each) => each.node === node),
+      names,
     );
   } catch (error) {
     if (!(error instanceof MeshError)) throw error;

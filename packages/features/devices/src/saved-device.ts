@@ -41,7 +41,7 @@ export const startingOutputSchema = z.object({
 export type StartingOutput = z.infer<typeof startingOutputSchema>;
 
 export interface BackupComponents
-  extends Pick<DevicesContext, "documents" | "membership" | "network" | "newId" | "now">,
+  extends Pick<DevicesContext, "documents" | "membership" | "names" | "network" | "newId" | "now">,
     Pick<DevicesPorts, "rules" | "sensors"> {
   readonly api: Pick<LazyService<DevicesApi>, "load">;
   readonly catalog: Pick<DeviceCatalog, "all" | "entries" | "find" | "protectionOf" | "valuesOf">;

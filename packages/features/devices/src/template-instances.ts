@@ -27,7 +27,7 @@ import type { DeviceRecord } from "./records.ts";
 import { renamedSettings } from "./references.ts";
 
 export interface TemplateDevicesComponents
-  extends Pick<DevicesContext, "network" | "newId">,
+  extends Pick<DevicesContext, "names" | "network" | "newId">,
     Pick<DevicesPorts, "ruleUses" | "sensors"> {
   readonly catalog: DeviceCatalog;
   readonly local: () => Promise<LocalDevices>;

@@ -4,7 +4,7 @@ import { instantOf, timeZoneOrUtc, utcOffsetMs } from "@pi-controller/runtime";
 import { DAY_MS, fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { correctDay } from "./contract/index.ts";
-import { type HandlerComponents, nodeOf } from "./handlers.ts";
+import { type HandlerComponents, nodeOf, nameIn } from "./handlers.ts";
 import { DAYS_KEPT } from "./period.ts";
 
 interface Components extends HandlerComponents {
@@ -32,12 +32,12 @@ export async function correct(
     });
   const columns = (await history.columns()).filter(({ series }) => series === name);
   if (columns.length === 0)
-    throw new MeshError("NOT_FOUND", `That node has no history of a device called ${name}`);
+    throw new MeshError("NOT_FOUND", `That node has no history of a device called ${nameIn(devices, name)}`);
   const column = columns.find((each) => each.type === "total" && each.name === (channel ?? each.name));
   if (column === undefined)
     throw channel === undefined
       ? invalid("name", "must be a device with a total")
-      : invalid("channel", `must be a total of ${name}`);
+      : invalid("channel", `must be a total of ${nameIn(devices, name)}`);
   const zone = timeZoneOrUtc(timeZone());
   const day = dayOf(input.day, Math.floor((nowMs + utcOffsetMs(nowMs, zone)) / DAY_MS));
   const period = { fromMs: instantOf(day * DAY_MS, zone), toMs: instantOf((day + 1) * DAY_MS, zone), nowMs };

@@ -80,7 +80,7 @@ export async function readChanges(
     ? device.channels
     : (await history.columns()).filter(({ series }) => series === name);
   const found = await queryChanges(changes, { name, channels, wording }, query, now());
-  if (found === undefined && channels.length === 0) throw noHistory(nodes, name);
+  if (found === undefined && channels.length === 0) throw noHistory(nodes, nameIn(devices, name));
   const timeZone = components.timeZone();
   return { node: nodes.self, items: [], nextCursor: null, ...found, ...(timeZone && { timeZone }) };
 }
@@ -94,11 +94,8 @@ export async function exportChanges(
   // Without the node, each page would pass through the dispatcher twice, and be copied each time.
   const node = query.node ?? nodeOf(components, query.name);
   const read = (page: ChangesQuery) => calls.call(listDeviceChanges, { ...query, ...page, node }, call);
-  return csvFile(
-    `${query.name}-changes.csv`,
-    await changesTable(query.name, read),
-    csvDialect(locale, timeZone()),
-  );
+  const name = nameIn(components.devices, query.name);
+  return csvFile(`${name}-changes.csv`, await changesTable(name, read), csvDialect(locale, timeZone()));
 }
 
 export function nodeOf({ devices }: HandlerComponents, name: string): NodeId {
@@ -113,12 +110,12 @@ export function readNode(components: HandlerComponents, query: NodeQuery): Promi
 }
 
 async function readSeries(
-  { history, nodes, now, timeZone }: HandlerComponents,
+  { devices, history, nodes, now, timeZone }: HandlerComponents,
   series: string,
   period: Period,
 ): Promise<History> {
   const found = await queryHistory(history, series, period, { nowMs: now(), timeZone: timeZone() });
-  if (found === undefined) throw noHistory(nodes, series);
+  if (found === undefined) throw noHistory(nodes, nameIn(devices, series));
   return { node: nodes.self, ...found };
 }
 
@@ -129,7 +126,7 @@ export async function exportDevice(
 ): Promise<FileToDownload> {
   const { calls, now, timeZone } = components;
   const read = (part: Period) => calls.call(getDeviceHistory, { name, node, ...part }, call);
-  return exportCsv({ kind: "device", name, read }, period, {
+  return exportCsv({ kind: "device", name: nameIn(components.devices, name), read }, period, {
     nowMs: now(),
     timeZone: timeZone(),
     dialect: csvDialect(locale, timeZone()),
@@ -170,6 +167,10 @@ export async function eraseDevice(
   const hadChanges = await changes.erase(name);
   if ((await history.columns()).some(({ series }) => series === name)) await history.erase(name);
   else if (!hadChanges) throw noHistory(nodes, name);
+}
+
+export function nameIn(devices: HandlerComponents["devices"], id: string): string {
+  return devices.get(id)?.renamedTo ?? id;
 }
 
 function noHistory(nodes: HandlerComponents["nodes"], name: string): MeshError {

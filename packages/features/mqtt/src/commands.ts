@@ -99,8 +99,9 @@ export class CommandHandler {
 
   #refuse(name: string, error: unknown): void {
     const reason = errorMessage(error).slice(0, 500);
-    this.#lastRefusal = { at: new Date(this.#components.now()).toISOString(), device: name, reason };
-    this.#logger.warn({ device: name, reason }, "Rejected an MQTT command");
+    const device = this.#components.devices.get(name)?.renamedTo ?? name;
+    this.#lastRefusal = { at: new Date(this.#components.now()).toISOString(), device, reason };
+    this.#logger.warn({ device, reason }, "Rejected an MQTT command");
     this.#components.onRefused(name);
   }
 }

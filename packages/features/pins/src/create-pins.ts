@@ -60,6 +60,8 @@ export interface PinsComponents
     Pick<AgreedSettingsComponents, "calls" | "signatures" | "signer" | "isMember" | "trust">,
     Pick<GpioUseCaseComponents, "procedures" | "nodes" | "now" | "clock" | "logger"> {
   readonly resourceContext: ResourceContext;
+  /** Gives the present name of a device, whose reservations have its id. */
+  readonly nameOfDevice?: ((id: string) => string) | undefined;
   readonly machine: PinMachine;
   readonly network: GpioUseCaseComponents["network"] & MeshCatchUpComponents["network"];
   /** See `MeshContext.isCardChanged`. */
@@ -224,10 +226,10 @@ function asOneKind(
 const OWNER_WITHIN_MS = 1_000;
 
 function metricsCollector(
-  components: KnownStopsComponents & Pick<PinsComponents, "clock" | "documents">,
+  components: KnownStopsComponents & Pick<PinsComponents, "clock" | "documents" | "nameOfDevice">,
   pins: Pick<OwnPins, "owner">,
 ): MetricsCollector {
-  const { clock, documents, network } = components;
+  const { clock, documents, nameOfDevice, network } = components;
   return async (scrape) => {
     const stops = new KnownStops(components);
     const isStopped = stops.ofMesh().length + stops.ofNode(network.self).length > 0;
@@ -236,7 +238,7 @@ function metricsCollector(
       ? await within(clock, OWNER_WITHIN_MS, "Opening the pins", pins.owner())
       : undefined;
     const reservations = (await owner?.list(undefined, scrape.call)) ?? [];
-    return collectPinMetrics({ reservations, isStopped }, scrape);
+    return collectPinMetrics({ reservations, isStopped, nameOfDevice }, scrape);
   };
 }
 

@@ -6,7 +6,10 @@ import type { PinEventOptions, PinEventSubscription } from "./events/pin-event-s
 import type { manifest } from "./manifest.ts";
 import { type LocalPins, localPins, type RemotePins, remotePins } from "./pin-access.ts";
 
-export type PinsPorts = Pick<PinsComponents, "board" | "machine" | "network" | "overlays" | "seal">;
+export type PinsPorts = Pick<
+  PinsComponents,
+  "board" | "machine" | "nameOfDevice" | "network" | "overlays" | "seal"
+>;
 
 /** Creates a subscription to `gpio.state.changed`, without starting it. */
 export type PinEvents = (

@@ -1,5 +1,5 @@
 import { defineMetrics, family, type MetricFamily, type Scrape } from "@pi-controller/feature/metrics";
-import { clusterOf, type Observed } from "@pi-controller/hardware/schemas";
+import { clusterOf, DEVICE_HOLDER, type Observed } from "@pi-controller/hardware/schemas";
 import { watchPins } from "./contract/changes.ts";
 import type { OwnedReservation } from "./owner/pin-owner.ts";
 
@@ -50,19 +50,26 @@ export interface PinFigures {
   /** Those of this node that the caller may see. */
   readonly reservations: readonly OwnedReservation[];
   readonly isStopped: boolean;
+  readonly nameOfDevice?: ((id: string) => string) | undefined;
 }
 
-export function collectPinMetrics({ isStopped, reservations }: PinFigures, scrape: Scrape): MetricFamily[] {
+export function collectPinMetrics(
+  { isStopped, nameOfDevice, reservations }: PinFigures,
+  scrape: Scrape,
+): MetricFamily[] {
   const granted = reservations.filter(({ record }) => record.state === "granted");
   const working = granted.filter(({ observed }) => observed.fault === null);
   const perPin = (pins: readonly OwnedReservation[], read: (observed: Observed) => number | null) =>
     pins.flatMap(({ observed, record }) => {
       const value = read(observed);
-      return value === null ? [] : { labels: labelsOf(record), value };
+      return value === null ? [] : { labels: labelsOf(record, nameOfDevice), value };
     });
   const holders = granted.map(({ record }) => {
     const { holder, mode, namespace } = record;
-    return { labels: { ...labelsOf(record), namespace, holder: holder.userName, mode: mode.kind }, value: 1 };
+    return {
+      labels: { ...labelsOf(record, nameOfDevice), namespace, holder: holder.userName, mode: mode.kind },
+      value: 1,
+    };
   });
   const levels = perPin(working, ({ level }) => (level === null ? null : Number(level === "high")));
   const dutyCycles = perPin(working, ({ dutyCycle }) => dutyCycle);
@@ -83,7 +90,11 @@ export function collectPinMetrics({ isStopped, reservations }: PinFigures, scrap
   ];
 }
 
-function labelsOf({ holder, name = "", onlyInBoot, resource }: OwnedReservation["record"]) {
+function labelsOf(
+  { holder, name = "", onlyInBoot, resource }: OwnedReservation["record"],
+  nameOfDevice = (id: string) => id,
+) {
+  if (holder.userName === DEVICE_HOLDER) return { pin: resource, name: nameOfDevice(name) };
   // Each run of a job or pod has a new name, which would start new series without end.
   const isGenerated = onlyInBoot !== undefined || clusterOf(holder.userName) !== undefined;
   return { pin: resource, name: isGenerated ? "" : name };

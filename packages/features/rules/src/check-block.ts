@@ -1,9 +1,9 @@
 // The checks of a rule's `block` that its schema cannot make.
-import { commandsOf, type DeviceInfo } from "@pi-controller/device-model";
+import { commandsOf, type DeviceInfo, nameOf } from "@pi-controller/device-model";
 import { type Devices, type Problems, withDevice } from "./check-condition.ts";
 import { type BlockEntry, blocksOf, type RuleSpec } from "./contract/index.ts";
 
-export function* blockFormProblems(spec: RuleSpec): Problems {
+export function* blockFormProblems(devices: Devices, spec: RuleSpec): Problems {
   const { block, keep, onStale = "off" } = spec;
   for (const field of ["reset", "whileUnknown"] as const) {
     if (block === undefined && spec[field] !== undefined)
@@ -13,10 +13,10 @@ export function* blockFormProblems(spec: RuleSpec): Problems {
     yield { field: "onStale", message: "does not apply to a block; use whileUnknown" };
   const names = blocksOf(spec).map(({ device }) => device);
   for (const [index, name] of names.entries()) {
-    const field = `block[${index}]`;
-    if (names.indexOf(name) !== index) yield { field, message: `${name} appears twice` };
+    const [field, shown] = [`block[${index}]`, devices.get(name)?.renamedTo ?? name];
+    if (names.indexOf(name) !== index) yield { field, message: `${shown} appears twice` };
     else if (keep?.some(({ device }) => device === name) === true)
-      yield { field, message: `${name} cannot be both kept and blocked` };
+      yield { field, message: `${shown} cannot be both kept and blocked` };
   }
 }
 
@@ -27,7 +27,7 @@ export function* blockDeviceProblems(devices: Devices, spec: RuleSpec): Problems
 }
 
 function entryProblem(info: DeviceInfo, value: BlockEntry["value"]): string | undefined {
-  const { cover, kind, name } = info;
+  const [{ cover, kind }, name] = [info, nameOf(info)];
   if (commandsOf(info) === undefined || kind === "number")
     return `must be an output, but ${name} is a ${kind}`;
   if (kind === "sequence") return `${name} is a sequence; block its outputs, or stop it with a rule`;

@@ -6,6 +6,7 @@ import {
   type DeviceInfo,
   isDeviceName,
   meansOn,
+  nameOf,
   stateWordsOf,
 } from "@pi-controller/device-model";
 import type { FieldProblem } from "@pi-controller/schema";
@@ -26,7 +27,8 @@ import {
 } from "./contract/index.ts";
 import { describeChoices } from "./describe-condition.ts";
 
-export type Devices = Pick<DeviceDirectory, "get" | "list">;
+/** `pictl` checks a home file by its names, so it has no `nameOf`. */
+export type Devices = Pick<DeviceDirectory, "get" | "list"> & Partial<Pick<DeviceDirectory, "nameOf">>;
 export type Problems = Generator<FieldProblem, void>;
 
 const MODE_WORDS = ["on", "off", "manual", "auto"];
@@ -112,13 +114,13 @@ export function* conditionDeviceProblems(devices: Devices, root: ConditionPart |
     )
       yield {
         field: `${field}.is`,
-        message: `${device.name} is a ${device.kind}, which needs above or below`,
+        message: `${nameOf(device)} is a ${device.kind}, which needs above or below`,
       };
     else yield* wordProblems(device, condition.channel, condition.is, `${field}.is`);
     for (const side of ["above", "below"] as const) {
       const limit = condition[side];
       if (limit !== undefined && channel.type === "binary")
-        yield { field: `${field}.${side}`, message: `${device.name} has only two states, so use is` };
+        yield { field: `${field}.${side}`, message: `${nameOf(device)} has only two states, so use is` };
       else if (typeof limit === "string" && isDeviceName(limit))
         yield* numberProblems(devices, limit, channel.unit, `${field}.${side}`);
     }
@@ -157,8 +159,8 @@ function wordsOf(channel: Channel): string[] {
 }
 
 /** Checks a device that stands for a number. @param unit of the quantity that it is compared with or copied to */
-export function* numberProblems(devices: Devices, name: string, unit: string, field: string): Problems {
-  yield* withDevice(devices, name, field, ({ channels: [channel], kind }) => {
+export function* numberProblems(devices: Devices, id: string, unit: string, field: string): Problems {
+  yield* withDevice(devices, id, field, ({ channels: [channel], kind, renamedTo: name = id }) => {
     if (channel?.type !== "gauge") return `${name} is a ${kind}, which cannot stand for a number`;
     const isCompatible = channel.unit === unit || channel.unit === "" || unit === "";
     return isCompatible ? undefined : `must be in ${unit}, but ${name} is in ${channel.unit}`;

@@ -5,6 +5,7 @@ import {
   type DeviceDirectory,
   type DeviceInfo,
   isDeviceName,
+  nameOf,
   regulatedBy,
   timerRefusalOf,
 } from "@pi-controller/device-model";
@@ -84,9 +85,13 @@ export function checkRule(components: Components, spec: RuleSpec, others: readon
       ({ enabled, name, thermostat }) => enabled && name !== spec.name && thermostat?.output === output,
     );
   if (rival !== undefined)
-    throw new MeshError("FAILED_PRECONDITION", `The thermostat ${rival.name} already controls ${output}`, {
-      manual: "reference/rules#thermostat-rules",
-    });
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `The thermostat ${nameOf(rival)} already controls ${components.devices.get(output)?.renamedTo ?? output}`,
+      {
+        manual: "reference/rules#thermostat-rules",
+      },
+    );
 }
 
 /**
@@ -151,7 +156,7 @@ function* formProblems(components: Components, spec: RuleSpec): Problems {
   yield* sequenceProblems(components.devices, spec);
   if (spec.kind === "sequence") return;
   yield* conditionFormProblems(conditionOf(spec));
-  yield* blockFormProblems(spec);
+  yield* blockFormProblems(components.devices, spec);
   if (spec.thermostat !== undefined) {
     if (triggered.length + standing.length > 0)
       yield {
@@ -162,7 +167,7 @@ function* formProblems(components: Components, spec: RuleSpec): Problems {
     const advice = "a rule has either when, if and actions, or while with keep, block or alert";
     yield { field: standing[0], message: `cannot be combined with ${describeChoices(triggered)}: ${advice}` };
   } else if (standing.length > 0) {
-    yield* standingProblems(spec);
+    yield* standingProblems(components.devices, spec);
   } else {
     if (when === undefined)
       yield { field: "when", message: "is required, unless the rule has while or is a thermostat" };
@@ -174,13 +179,16 @@ function* formProblems(components: Components, spec: RuleSpec): Problems {
   }
 }
 
-function* standingProblems({ alert, block, keep, while: condition }: RuleSpec): Problems {
+function* standingProblems(devices: Devices, { alert, block, keep, while: condition }: RuleSpec): Problems {
   if (condition === undefined) yield { field: "while", message: "is required for a standing rule" };
   if (keep === undefined && block === undefined && alert === undefined)
     yield { field: "keep", message: "is required for a standing rule, unless it has a block or an alert" };
   for (const [index, { device }] of (keep ?? []).entries()) {
     if (keep?.findIndex((each) => each.device === device) !== index)
-      yield { field: `keep[${index}].device`, message: `${device} appears twice` };
+      yield {
+        field: `keep[${index}].device`,
+        message: `${devices.get(device)?.renamedTo ?? device} appears twice`,
+      };
   }
 }
 
@@ -239,8 +247,9 @@ export function movedOutput(
   node: NodeId,
 ): string | undefined {
   for (const output of outputsOf(share)) {
-    const home = devices.get(output)?.node ?? node;
-    if (home !== node) return `${output} is on ${nodes.nameOf(home)}, not on ${nodes.nameOf(node)}`;
+    const { node: home = node, renamedTo: name = output } = devices.get(output) ?? {};
+    if (home !== node)
+      return `${name} is on ${nodes.nameOf(home)}, not on ${nodes.nameOf(node)}`;
   }
   return undefined;
 }
@@ -249,17 +258,17 @@ export function movedOutput(
 function* stalenessProblems(devices: Devices, spec: RuleSpec): Problems {
   if (spec.staleAfterSeconds === undefined) return;
   for (const input of inputsOf(spec)) {
-    const { intervalSeconds = 0, kind } = devices.get(input) ?? {};
+    const { intervalSeconds = 0, kind, renamedTo: name = input } = devices.get(input) ?? {};
     if (kind !== "sensor" || spec.staleAfterSeconds > intervalSeconds) continue;
-    const message = `readings must stay fresh for longer than the ${intervalSeconds} s between two readings of ${input}`;
+    const message = `readings must stay fresh for longer than the ${intervalSeconds} s between two readings of ${name}`;
     yield { field: "staleAfterSeconds", message };
   }
 }
 
 function* thermostatProblems(devices: Devices, thermostat: ThermostatSpec): Problems {
   const { channel, output, sensor } = thermostat;
-  yield* withDevice(devices, sensor, "thermostat.sensor", ({ kind }) =>
-    kind === "sensor" ? undefined : `must be a sensor, but ${sensor} is a ${kind}`,
+  yield* withDevice(devices, sensor, "thermostat.sensor", (info) =>
+    info.kind === "sensor" ? undefined : `must be a sensor, but ${nameOf(info)} is a ${info.kind}`,
   );
   yield* channelProblems(devices.get(sensor), channel, "thermostat.channel");
   yield* rangeProblems(devices.get(sensor), thermostat);
@@ -274,7 +283,7 @@ function* rangeProblems(sensor: DeviceInfo | undefined, spec: ThermostatSpec): P
   if (sensor?.kind !== "sensor" || channel?.min === undefined || channel.max === undefined) return;
   const { hysteresis, target } = spec;
   const { max, min } = channel;
-  const range = `${sensor.name} measures from ${describeQuantity(min, channel)} to ${describeQuantity(max, channel)}`;
+  const range = `${nameOf(sensor)} measures from ${describeQuantity(min, channel)} to ${describeQuantity(max, channel)}`;
   if (target <= min || target >= max)
     yield { field: "thermostat.target", message: `${target} is out of range: ${range}` };
   else if (target - hysteresis / 2 < min || target + hysteresis / 2 > max)
@@ -292,17 +301,20 @@ function* settingProblems(
   form: "set" | "keep",
 ): Problems {
   yield* withDevice(devices, name, `${field}.device`, (info) => {
-    if (commandsOf(info) === undefined) return `must be an output, but ${name} is a ${info.kind}`;
+    if (commandsOf(info) === undefined) return `must be an output, but ${nameOf(info)} is a ${info.kind}`;
     if (form === "keep" && info.kind === "sequence")
       return `${name} is a sequence, so it cannot be kept; start it with when and actions`;
     return form === "keep" && info.momentary === true
-      ? `${name} is momentary, so it cannot be kept`
+      ? `${nameOf(info)} is momentary, so it cannot be kept`
       : undefined;
   });
   const device = devices.get(name);
   const thermostat = device?.thermostat;
   if (value === "auto" && thermostat?.hasSchedule === false)
-    yield { field: `${field}.value`, message: `cannot be auto, because ${name} has no schedule` };
+    yield {
+      field: `${field}.value`,
+      message: `cannot be auto, because ${device?.renamedTo ?? name} has no schedule`,
+    };
   const commands = device && commandsOf(device);
   const channel = device?.channels[0];
   if (commands === undefined || channel === undefined) return;

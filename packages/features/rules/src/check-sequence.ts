@@ -33,7 +33,10 @@ export function* sequenceProblems(devices: Devices, spec: RuleSpec): Problems {
   }
   if (actions === undefined) yield { field: "actions", message: "is required for a sequence" };
   const namesake = devices.get(name);
-  if (namesake !== undefined && namesake.isNode !== true && namesake.kind !== "sequence")
+  // Its device has the rule's name as its id, and must be shown under that name.
+  if ((devices.nameOf?.(name) ?? name) !== name)
+    yield { field: "name", message: "is or was that of a renamed device" };
+  else if (namesake !== undefined && namesake.isNode !== true && namesake.kind !== "sequence")
     yield { field: "name", message: `is already that of a ${namesake.kind}` };
   for (const [index, action] of (actions ?? []).entries()) {
     if (action.type === "set" && action.device === name)

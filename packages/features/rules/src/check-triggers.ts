@@ -77,7 +77,7 @@ export function* triggerDeviceProblems(devices: Devices, spec: RuleSpec): Proble
 }
 
 function kindProblem(
-  { channels, kind, name }: DeviceInfo,
+  { channels, kind, name: id, renamedTo: name = id }: DeviceInfo,
   { press }: TriggerOf<"change">,
 ): string | undefined {
   if (press !== undefined && kind !== "button") return `press needs a button, but ${name} is a ${kind}`;

@@ -5,7 +5,7 @@ import { channelOfTile, longForm, operatedDevices, parseLine, shownDevices } fro
 
 export type DeviceLookup = (
   name: string,
-) => { readonly channels: readonly { readonly name: string }[] } | undefined;
+) => { readonly channels: readonly { readonly name: string }[]; readonly renamedTo?: string } | undefined;
 
 const FIELD_OWNERS = [
   ["readOnly", "device"],
@@ -44,7 +44,7 @@ export function missingText(deviceOf: DeviceLookup, device: string, channel?: st
   const channels = deviceOf(device)?.channels.map(({ name }) => name);
   if (channels === undefined) return `there is no device named ${device}`;
   if (channel === undefined || channels.includes(channel)) return undefined;
-  return `${device} has no channel ${channel}, only ${channels.join(", ")}`;
+  return `${deviceOf(device)?.renamedTo ?? device} has no channel ${channel}, only ${channels.join(", ")}`;
 }
 
 function linesOf(item: ItemFields): readonly string[] {

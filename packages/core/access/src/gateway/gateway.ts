@@ -8,7 +8,14 @@ import {
   type Requester,
 } from "@pi-controller/procedures";
 import { type Clock, Pacer, RateLimiter, type Service } from "@pi-controller/runtime";
-import { type Access, type ErrorCode, MeshError, rateRefusal, requireNoWait } from "@pi-controller/schema";
+import {
+  type Access,
+  type ErrorCode,
+  MeshError,
+  type Resource,
+  rateRefusal,
+  requireNoWait,
+} from "@pi-controller/schema";
 import type { RequestOrigin } from "@pi-controller/trust";
 import type * as z from "zod";
 import { needsLogin } from "../authentication/principal.ts";
@@ -21,6 +28,15 @@ import { describeCredentialChange } from "./credential-changes.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { notLoggedIn } from "./errors.ts";
 
+/** Port: objects that users call by a name, while rights and handlers know them by an id. */
+export interface ObjectNames {
+  /** These two return the text unchanged for the resources of other objects. */
+  idOf(resource: Resource, name: string): string;
+  nameOf(resource: Resource, id: string): string;
+  /** Gives the procedures ids in place of names, and the caller names in place of ids. */
+  translateCalls(procedures: Pick<Procedures, "call">): Pick<Procedures, "call">;
+}
+
 export interface GatewayComponents {
   readonly security: Pick<
     SecurityUseCases,
@@ -32,6 +48,7 @@ export interface GatewayComponents {
   };
   readonly procedures: Pick<Procedures, "call" | "turnsOff">;
   readonly clock: Clock;
+  readonly names?: () => ObjectNames;
 }
 
 /** Limits per user, over all their addresses, credentials and edges. */
@@ -201,7 +218,7 @@ export class Gateway implements Service {
       const uses = mayDoMore ? "the overview, devices and emergency stops" : "emergency stops";
       throw new MeshError("PERMISSION_DENIED", `This token can only be used for ${uses}`);
     }
-    const refusal = (access: Access) => this.#components.security.authorize(principal, access);
+    const refusal = (access: Access) => this.#components.security.authorize(principal, this.#withId(access));
     demandRight({ right, withForce, allUsersRight }, input, { requester: { refusal } });
     this.#components.security.gate.check(principal, endpoint, input);
   }
@@ -227,7 +244,7 @@ export class Gateway implements Service {
   objection(principal: Principal, access?: Access): MeshError | undefined {
     const { authenticator, authorize } = this.#components.security;
     if (!authenticator.stillValid(principal)) return sessionExpired();
-    const reason = access && authorize(principal, access);
+    const reason = access && authorize(principal, this.#withId(access));
     return reason === undefined
       ? undefined
       : new MeshError("PERMISSION_DENIED", reason, { manual: "concepts/rights" });
@@ -253,22 +270,35 @@ export class Gateway implements Service {
       isUntimedCall(definition, input) ? { ...options, elapsedMs: 0 } : options,
     );
     const { overLimit, principal } = caller;
-    if (overLimit === undefined) return this.#callGated(definition, input, context);
-    const isSpared = isLookUp ?? this.#components.procedures.turnsOff(definition, input);
+    const { names, procedures } = this.#components;
+    const calls = names?.().translateCalls(procedures) ?? procedures;
+    if (overLimit === undefined) return this.#callGated(calls, definition, input, context);
+    const isSpared = isLookUp ?? procedures.turnsOff(definition, input);
     if (principal === undefined || !isSpared) throw overLimit;
     // It takes effect even if its caller gives up during the wait.
     return this.#offPacer
       .turn(`${userOf(principal)} ${definition.name}`)
-      .then(() => this.#callGated(definition, input, { ...context, isAbandoned: undefined, overLimit }));
+      .then(() =>
+        this.#callGated(calls, definition, input, { ...context, isAbandoned: undefined, overLimit }),
+      );
+  }
+
+  /** For a right to an object that the user has named. */
+  #withId(access: Access): Access {
+    const { name, resource } = access;
+    return name === undefined
+      ? access
+      : { ...access, name: this.#components.names?.().idOf(resource, name) ?? name };
   }
 
   /** Passes a call through the gate with its whole input, which may have a password, and announces a change of credentials. */
   async #callGated<Input extends z.ZodObject, Output extends z.ZodType>(
+    procedures: Pick<Procedures, "call">,
     definition: ProcedureDefinition<Input, Output>,
     input: unknown,
     context: CallContext,
   ): Promise<z.output<Output>> {
-    const { procedures, security } = this.#components;
+    const { security } = this.#components;
     const { correlationId, requester } = context;
     const acting = requester instanceof LocalRequester ? requester.acting : undefined;
     if (acting !== undefined) security.gate.check(acting.principal, definition, input);
@@ -320,7 +350,7 @@ export class Gateway implements Service {
    * Authorizes and audits work for a known caller, such as a pod on its device's socket. It is not charged to a user's rate
    * limit: the edge has its own.
    *
-   * @param action.input the fields that the right depends on
+   * @param action with ids, not names. Its `input` has the fields that the right depends on
    * @throws MeshError PERMISSION_DENIED, and whatever `work` throws
    */
   async run<Result>(
@@ -328,7 +358,9 @@ export class Gateway implements Service {
     action: { readonly definition: ProcedureDefinition; readonly target: string; readonly input?: unknown },
     work: () => Promise<Result>,
   ): Promise<Result> {
-    const { definition: endpoint, input, target } = action;
+    const { definition: endpoint, input } = action;
+    const resource = endpoint.right === "authenticated" ? "" : endpoint.right.resource;
+    const target = this.#components.names?.().nameOf(resource, action.target) ?? action.target;
     const actor = { userName: requester.userName, userId: requester.userId, via };
     let code: ErrorCode | undefined;
     try {
@@ -344,7 +376,7 @@ export class Gateway implements Service {
 
   /**
    * For a procedure that makes many changes on its caller's behalf: each call passes the gate and gets an audit record of its own, with the
-   * correlation id of the whole.
+   * correlation id of the whole. The calls have ids, not names.
    *
    * @param edge names the source of the changes in the audit log, such as `restore`
    */
@@ -354,7 +386,7 @@ export class Gateway implements Service {
         this.run(
           knownCallerOf(edge, context),
           { definition, input, target: auditTargetOf(definition, input) },
-          () => this.#callGated(definition, input, context),
+          () => this.#callGated(this.#components.procedures, definition, input, context),
         ),
     };
   }

@@ -70,7 +70,8 @@ function refuseCycle(formula: string, deviceOf: DeviceOf, self: string): void {
     const sources = withFormulaInputs([device], (name) => ({
       formula: deviceOf(name)?.formula ?? deviceOf(name)?.thermostat?.sensor,
     }));
+    const shown = (name: string) => deviceOf(name)?.renamedTo ?? name;
     if (sources.includes(self))
-      throw new FormulaError(token, `${device} depends on ${self}, which makes a cycle`);
+      throw new FormulaError(token, `${shown(device)} depends on ${shown(self)}, which makes a cycle`);
   }
 }

@@ -1,7 +1,9 @@
 // Checks a formula against its devices, and turns it into a function.
+
 import { standardUnit } from "@pi-controller/schema";
 import type { Channel, DeviceInfo } from "../device.ts";
 import { type FormulaUse, isTotalFunction, type TotalFunction } from "../formula-names.ts";
+import { nameOf } from "../names.ts";
 import { channelOf, describeQuantity } from "../quantities.ts";
 import { stateWordsOf } from "../words.ts";
 import { absoluteHumidity, dewPoint, formulaFunctions, interpolate, operations, tidy } from "./functions.ts";
@@ -134,7 +136,7 @@ class Compiler {
     const channel = channelOf(info, expression.channel, "trigger");
     if (channel === undefined) {
       const names = info.channels.map(({ name }) => name).join(", ");
-      throw new FormulaError(token, `${device} has no channel ${expression.channel}, only ${names}`);
+      throw new FormulaError(token, `${nameOf(info)} has no channel ${expression.channel}, only ${names}`);
     }
     const known = this.readings.findIndex(
       (each) => each.device === device && each.channel.name === channel.name && each.figure === figure,

@@ -62,7 +62,7 @@ export async function partTasks(
     const { caveat = "", name } = difference;
     return {
       key: name,
-      title: `${part.stepTitle ?? `Restore ${kind}:`} ${name}${caveat}`,
+      title: `${part.stepTitle ?? `Restore ${kind}:`} ${part.shownNameOf?.(name) ?? name}${caveat}`,
       ...("problem" in difference
         ? { problem: difference.problem }
         : { subject: difference.operationSubject }),

@@ -1,10 +1,12 @@
+// Release 0.4.0 gave a token the new name of a renamed device through a statement, which meshes still have.
 import { DAY_MS, type Rule } from "@pi-controller/schema";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { newTokenId } from "../crypto/index.ts";
 import { TEST_PASSWORD, TEST_START_MS, type TestMesh, testMesh } from "../testing/mesh.ts";
 import { testNode } from "../testing/nodes.ts";
 import { refoundMesh, savedStatements, verifySaved } from "./building/refounding.ts";
 import { endGrants } from "./ended-grants.ts";
-import { draftRenamedGrants, publishRenamedGrants } from "./renamed-tokens.ts";
+import type { SigningKey } from "./statements.ts";
 import { type TrustView, verifyAll } from "./view.ts";
 
 const TOKEN = "a".repeat(16);
@@ -13,12 +15,18 @@ const on = (resource: string, ...names: string[]): Rule => ({ verbs: ["get"], re
 let mesh: TestMesh;
 
 const scopeIn = (view: TrustView = mesh.trust.view) => view.apiTokens.get(TOKEN)?.scope;
-const drafts = (from: string, to: string) => draftRenamedGrants(mesh.trust, ["devices"], { from, to });
 const end = (name: string, resource = "devices") =>
   endGrants({ trust: mesh.trust, nodeKey: mesh.node.key }, [resource], name);
 
+async function grant(name: string, key: SigningKey, changes: object = {}, trust = mesh.trust): Promise<void> {
+  const { expiresAt = "", user = "" } = trust.view.apiTokens.get(TOKEN) ?? {};
+  const rules: Rule[] = [{ verbs: ["get"], resources: ["devices"] }];
+  const fields = { id: newTokenId(), token: TOKEN, user, expiresAt, name, rules, ...changes };
+  await trust.publish([trust.sign({ kind: "renamed-grant", ...fields }, [key])]);
+}
+
 async function rename(from: string, to: string): Promise<void> {
-  await publishRenamedGrants(mesh.trust, drafts(from, to), mesh.authority.user);
+  await grant(to, mesh.authority.user);
   await end(from);
 }
 
@@ -69,44 +77,20 @@ it("does not return a deleted device to a token when old statements arrive again
 
 it("lets a token follow the renames on both sides of a split", async () => {
   const there = mesh.another();
-  await publishRenamedGrants(there, drafts("fan", "vent"), mesh.authority);
+  await grant("vent", mesh.authority, {}, there);
   await rename("pump", "well");
   await mesh.trust.merge(there.envelopes());
   await end("fan");
   expect(scopeIn()).toEqual([on("devices", "vent", "well")]);
 });
 
-it("takes the new name from a token when the rename is undone", async () => {
-  const undo = await publishRenamedGrants(mesh.trust, drafts("pump", "well"), mesh.authority);
-  await undo();
-  expect(scopeIn()).toEqual([on("devices", "fan", "pump")]);
-});
-
-it("has no grant to sign when a rename is repeated", async () => {
-  await publishRenamedGrants(mesh.trust, drafts("pump", "well"), mesh.authority);
-  expect(drafts("pump", "well")).toEqual([]);
-});
-
-it("has no grant to sign for an expired token", () => {
-  mesh.clock.jumpTo(TEST_START_MS + 2 * DAY_MS);
-  expect(drafts("pump", "well")).toEqual([]);
-});
-
 it("refuses a grant that only a node has signed", async () => {
-  await expect(publishRenamedGrants(mesh.trust, drafts("pump", "door"), mesh.node.key)).rejects.toThrow(
-    "not signed by the user",
-  );
+  await expect(grant("door", mesh.node.key)).rejects.toThrow("not signed by the user");
 });
 
 it("ignores a grant in the name of a user who does not own the token", async () => {
-  const others = drafts("pump", "door").map((draft) => ({ ...draft, user: `user-${"b".repeat(16)}` }));
-  await publishRenamedGrants(mesh.trust, others, mesh.authority);
+  await grant("door", mesh.authority, { user: `user-${"b".repeat(16)}` });
   expect(scopeIn()).toEqual([on("devices", "fan", "pump")]);
-});
-
-it("refuses a rename for which a token's scope has no room", async () => {
-  await saveToken(...Array.from({ length: 64 }, (_, index) => on("*", `pump-${index}`)));
-  expect(() => drafts("pump-0", "well")).toThrow("has no room for the name well");
 });
 
 it("keeps a renamed device in the scope of an expired token that is kept", async () => {

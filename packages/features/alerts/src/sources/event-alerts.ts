@@ -54,9 +54,9 @@ function emergencyStop({ field, node, period }: Facts): Description {
   };
 }
 
-function timedOut({ device, field, node, period }: Facts): Description | undefined {
+function timedOut({ deviceCalled, field, node, period }: Facts): Description | undefined {
   const name = field("name");
-  const info = device(name);
+  const info = deviceCalled(name);
   // A light's limit is commonly its timer.
   if (info === undefined || info.class === "light") return undefined;
   return {
@@ -75,10 +75,10 @@ const DESCRIPTIONS: ReadonlyMap<string, Describe> = new Map<string, Describe>([
   ["gpio.stop.set", emergencyStop],
   [
     "gpio.guard.tripped",
-    ({ field, node, period }) => ({
+    ({ device, field, node, period }) => ({
       topic: "stops",
       severity: "critical",
-      title: `The output guard switched ${field("name") || field("resource")} off on ${node}`,
+      title: `The output guard switched ${device(field("name"))?.renamedTo || field("name") || field("resource")} off on ${node}`,
       text: `It went off early, because ${field("cause")}.`,
       // A thermostat switches its heater on again after every stall or crash.
       subject: [node, field("resource"), field("cause"), period(HOUR_MS)],
@@ -209,6 +209,7 @@ export function alertOfEvent(event: MeshEvent, names: Names): Alert | undefined 
   const description = describe({
     node: names.node(event.node),
     device: names.device,
+    deviceCalled: names.deviceCalled,
     field(name) {
       const value = event.data[name];
       return typeof value === "string" || typeof value === "number" ? String(value) : "";

@@ -14,13 +14,15 @@ export interface Description {
 
 export interface Names {
   readonly node: (id: string) => string;
-  readonly device: (name: string) => DeviceInfo | undefined;
+  /** The events of pins have the ids of devices, and those of devices have their names. */
+  readonly device: (id: string) => DeviceInfo | undefined;
+  readonly deviceCalled: (name: string) => DeviceInfo | undefined;
 }
 
 /** @returns undefined if this event needs no alert */
 export type Describe = (facts: Facts) => Description | undefined;
 
-export interface Facts extends Pick<Names, "device"> {
+export interface Facts extends Pick<Names, "device" | "deviceCalled"> {
   /** The name of the node that the event is about. */
   readonly node: string;
   /** A field of the event's data, or "". */

@@ -85,7 +85,7 @@ function alertsOn(
     ...context,
     state: pi.state,
     store: pi.store,
-    devices: { get: (name) => pi.devices.find((each) => each.name === name) },
+    devices: { list: () => pi.devices, get: (name) => pi.devices.find((each) => each.name === name) },
     findings: { current: () => pi.findings, observe: () => () => {} },
     pageAddress: () => pi.address ?? { url: `https://${pi.name}.invalid`, isConfigured: false },
     downtimeOf: (id) => pis.get(id)?.downtime,

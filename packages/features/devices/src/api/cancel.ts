@@ -1,13 +1,14 @@
 // Cancels the changes of a device that its node has not applied.
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { moveAmong, type OpenChanges, pendingOf, renameAmong } from "../changes/open-changes.ts";
+import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
 import type { Device } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
+import { checkBlocks } from "./check-blocks.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
+import { followName } from "./follow-name.ts";
 import { moveDevice } from "./move.ts";
-import { undoRename } from "./rename.ts";
 
 /**
  * Cancelling needs the same rights as an edit that undoes the change.
@@ -26,7 +27,10 @@ export async function cancelChange(
   const open = named.find((each) => moveAmong(each) !== undefined) ?? named[0];
   if (open === undefined) {
     components.lookup.resolve(name, node);
-    throw new MeshError("FAILED_PRECONDITION", `The device ${name} has no pending change`);
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `The device ${components.names.nameOf(name)} has no pending change`,
+    );
   }
   const move = moveAmong(open);
   // A move that was interrupted may not have left its old node.
@@ -35,12 +39,14 @@ export async function cancelChange(
     .some((each) => each.node === move?.from && each.record.id === move.device.record.id);
   if (move !== undefined && hasLeft) {
     const moving = moveBack(components, move, call);
-    return warningsOf(moving, `move ${name} back to ${components.membership.nameOf(move.from)}`);
+    return warningsOf(
+      moving,
+      `move ${components.names.nameOf(name)} back to ${components.membership.nameOf(move.from)}`,
+    );
   }
   return cancelInPlace(components, open, call);
 }
 
-/** A pending rename is all that the user is shown, so cancelling it keeps the device's other edits. */
 async function cancelInPlace(
   components: EditComponents,
   open: OpenChanges,
@@ -48,18 +54,22 @@ async function cancelInPlace(
 ): Promise<string[]> {
   const changes = await components.changes.load();
   checkCancellation(components, open, call);
-  const { parts, published } = open;
-  const shown = pendingOf(open);
-  const keepsEdits = shown.change === "rename" && shown.state === "pending" && parts.length > 1;
-  const rename = renameAmong(open);
-  const cancel = (): Promise<void> =>
-    changes.cancel(open, call, ({ change }) => !keepsEdits || change.part === "name");
-  if (rename === undefined || published?.id !== rename.id) return cancel().then(() => []);
-  const request = { name: rename.name, newName: published.name };
-  const undoing = undoRename(components, { ...published, node: open.node }, { ...request, cancel }, call);
-  const warnings = await warningsOf(undoing, `rename ${request.name} back to ${request.newName}`);
-  const kept = `The other changes of ${published.name} are still pending. Cancel again to drop them too`;
-  return keepsEdits ? [...warnings, kept] : warnings;
+  const [rename, { published }] = [renameAmong(open), open];
+  if (rename === undefined || published?.id !== rename.id) return changes.cancel(open, call).then(() => []);
+  // An earlier release has saved this rename, and has given the new name to all that refers to the device.
+  const [from, to] = [rename.name, published.name];
+  if (components.catalog.entries().some(({ record }) => record.name === to && record.id !== published.id))
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `Another device is now called ${to}. Delete that device first`,
+    );
+  checkBlocks(components, from);
+  await changes.cancel(open, call, ({ change }) => change.part === "name");
+  const warnings = await followName(components, { from, to }, call);
+  const { roles, tokens } = components.renameIn?.using(from) ?? {};
+  if (roles === true || tokens === true) warnings.push(`Replace ${from} with ${to} in roles and API tokens`);
+  if (open.parts.length > 1) warnings.push(`The other changes of ${to} are still pending`);
+  return warnings;
 }
 
 function checkCancellation(
@@ -71,7 +81,10 @@ function checkCancellation(
     .entries()
     .some(({ record }) => record.name === name || record.id === published?.id);
   if (intended === undefined && published !== undefined && isElsewhere)
-    throw new MeshError("FAILED_PRECONDITION", `${name} has moved to another node. Move it back instead`);
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `${components.names.nameOf(name)} has moved to another node. Move it back instead`,
+    );
   const [before, after] = [intended, published].map((each) => each && { ...each, node });
   demandEffects(components, call.requester, { before, after });
 }
@@ -97,16 +110,16 @@ async function moveBack(
   );
 }
 
-/** @param advice the edit to make instead if a password or a command's secrets are needed, which a cancellation does not take */
+/** @param advice the edit to make instead if a command's secrets are needed, which a cancellation does not take */
 async function warningsOf(cancelling: Promise<Device>, advice: string): Promise<string[]> {
   try {
     return (await cancelling).warnings ?? [];
   } catch (error) {
     const [first] = error instanceof MeshError ? (error.details.fields ?? []) : [];
-    if (first?.field !== "password" && first?.field !== "secrets") throw error;
+    if (first?.field !== "secrets") throw error;
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `To cancel this change, ${advice}: the ${first.field} ${first.message}`,
+      `To cancel this change, ${advice}: the secrets ${first.message}`,
     );
   }
 }

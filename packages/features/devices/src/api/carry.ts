@@ -1,6 +1,5 @@
 // Takes one device from its node to another, with its protection, total and values.
-import type { DeviceState } from "@pi-controller/device-model";
-import { hasRunningTotal } from "@pi-controller/device-model";
+import { type DeviceState, hasRunningTotal, nameOf } from "@pi-controller/device-model";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
@@ -58,7 +57,7 @@ export async function carry(
         }
       : redirected(components, current, destination, waiting);
   const protection = move.belongings.original?.protection;
-  checkMove(name, state);
+  checkMove(nameOf(current.info), state);
   call.beginChange?.();
   const record = await arrive(components, current, { ...destination, move }, call);
   if (waiting === undefined) await leave(components, current, { node, record }, call);
@@ -67,11 +66,9 @@ export async function carry(
   return { protection, former: { settings, state }, warnings };
 }
 
-/** The device's history is known only under its old name. Renaming it back keeps its other pending edits, unlike a cancellation. */
-function hasPendingRename({ name, published }: OpenChanges): MeshError {
-  const oldName = published?.name ?? name;
-  const command = oldName === name ? `cancel ${name}` : `rename ${name} ${oldName}`;
-  const advice = `Undo the rename with pictl devices ${command}, move the device, and then rename it`;
+/** Only an earlier release saves one. The device's history is still known under its old name. */
+function hasPendingRename({ name }: OpenChanges): MeshError {
+  const advice = `Cancel that with pictl devices cancel ${name}, move the device, and then rename it`;
   return new MeshError("FAILED_PRECONDITION", `${name} has a pending rename. ${advice}`);
 }
 
@@ -210,7 +207,7 @@ function totalWarnings(
   const counts = (kind === "counter" || hasRunningTotal(formula)) && keepsCount(current, destination);
   if (!counts || Object.keys(values).length > 0) return [];
   const origin = lastKnown === undefined ? "its start count" : `its total of ${lastKnown.at}`;
-  const reason = `${membership.nameOf(current.node)} did not tell the total of ${current.record.name}`;
+  const reason = `${membership.nameOf(current.node)} did not tell the total of ${nameOf(current.info)}`;
   const advice = kind === "counter" ? ". Set startCount to the meter's reading" : "";
   return [`${reason}, so it continues from ${origin}${advice}`];
 }

@@ -3,7 +3,7 @@ import { MeshError } from "@pi-controller/schema";
 import type { EditComponents } from "./components.ts";
 
 /**
- * Rules lack a device while it is being renamed, or waits for its new node.
+ * Rules lack a device while its id changes, or while it waits for its new node.
  *
  * @throws MeshError FAILED_PRECONDITION if a block would end for that time
  */

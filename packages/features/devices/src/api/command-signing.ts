@@ -1,12 +1,11 @@
 // Keeps a device's signed command in step with its settings. Those come from the copy that the device's node publishes, which a
 // stolen node can forge. So a user only ever signs what their request says, or what was signed before.
 import { isDeepStrictEqual } from "node:util";
-import type { Renaming } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { DeviceSettings, DeviceUpdate } from "../contract/index.ts";
-import type { DevicesPorts, SensorCommand } from "../ports.ts";
+import { type DevicesContext, type DevicesPorts, type SensorCommand } from "../ports.ts";
 import { commandOf, commandsIn } from "../sensor-command.ts";
 
 interface Placed {
@@ -35,7 +34,7 @@ const NOTHING: Completion = () => Promise.resolve();
  * @throws MeshError PERMISSION_DENIED; INVALID_ARGUMENT if the command or its secrets have to be given again
  */
 export async function prepareCommand(
-  ports: Pick<DevicesPorts, "commands">,
+  ports: Pick<DevicesPorts, "commands"> & Pick<DevicesContext, "names">,
   { after, before, request, secrets }: Change,
   call: CallContext,
 ): Promise<Completion> {
@@ -59,34 +58,9 @@ export async function prepareCommand(
   const submit = await commands.prepare(name, { command: wanted, secrets: secrets ?? {} }, call);
   return () =>
     submit().catch((error: unknown) => {
-      const message = `${name} was saved, but its command could not be started: ${errorMessage(error)}`;
+      const message = `${ports.names.nameOf(name)} was saved, but its command could not be started: ${errorMessage(error)}`;
       throw new MeshError(error instanceof MeshError ? error.code : "INTERNAL", message, { cause: error });
     });
-}
-
-/** Like `prepareCommand`, for a device that gets a new name. It signs only what was signed for the old one. */
-export async function prepareCommandRename(
-  ports: Pick<DevicesPorts, "commands">,
-  { from, node, secrets, settings, to }: Renaming & Placed & Pick<Change, "secrets">,
-  call: CallContext,
-): Promise<Completion> {
-  if (settings.command === undefined) return NOTHING;
-  const commands = await commandsIn(ports);
-  const signed = await commands.signed(from);
-  if (signed?.command.node !== node) return NOTHING;
-  if (secrets === undefined && signed.secretNames.length > 0)
-    throw invalid(
-      "secrets",
-      `must be given again when the device is renamed: ${signed.secretNames.join(", ")}`,
-    );
-  const remove = await commands.prepare(from, undefined, call);
-  const submit = await commands.prepare(
-    to,
-    { command: { ...signed.command, sensor: to }, secrets: secrets ?? {} },
-    call,
-  );
-  // In this order, a rename that is interrupted still finds the signed command.
-  return () => submit().then(remove);
 }
 
 function checkProvenance(

@@ -5,7 +5,10 @@ import type { Lookup } from "./lookup.ts";
 
 export interface EditComponents
   extends DevicesContext,
-    Pick<DevicesPorts, "commands" | "endGrants" | "renameIn" | "rules" | "ruleUses" | "sensors"> {
+    Pick<
+      DevicesPorts,
+      "commands" | "deviceNames" | "endGrants" | "renameIn" | "rules" | "ruleUses" | "sensors"
+    > {
   readonly catalog: DeviceCatalog;
   readonly changes: Pick<ChangesLoader, "load" | "loaded">;
   readonly lookup: Lookup;

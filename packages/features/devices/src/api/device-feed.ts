@@ -133,7 +133,8 @@ export class DeviceFeed {
     const { boardOf, membership } = this.#components;
     const parts = devices
       .flat()
-      .map(({ node, pending, record }) => [
+      .map(({ info, node, pending, record }) => [
+        info.renamedTo,
         record.id,
         record.revision,
         pending && [pending, record.settings],

@@ -1,4 +1,4 @@
-import type { DeviceInfo, DeviceState } from "@pi-controller/device-model";
+import { type DeviceInfo, type DeviceState, nameOf } from "@pi-controller/device-model";
 import type { Batch, CallContext, Poll } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import type * as z from "zod";
@@ -101,8 +101,8 @@ export class DevicesApi implements Service {
   }
 
   report(report: z.infer<typeof contract.reportValues.input>, call: CallContext): Promise<DeviceState> {
-    const { node, record } = this.lookup.resolve(report.name, report.node);
-    if (record.settings.source !== "api") throw deviceTakesNoReports(report.name);
+    const { info, node, record } = this.lookup.resolve(report.name, report.node);
+    if (record.settings.source !== "api") throw deviceTakesNoReports(nameOf(info));
     return this.#components.calls.call(reportAtOwner, { ...report, node }, call);
   }
 

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { nameOf } from "@pi-controller/device-model";
 import { type CallContext, endDryRun, requireRevision } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -13,6 +14,7 @@ import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
 import type { Wanted } from "./pending.ts";
 import { checkRemoval, removeDevice, requireNodeUp, undoCreation } from "./removal.ts";
+import { renameDevice } from "./rename.ts";
 import { revisionOf } from "./views.ts";
 
 type InputOf<
@@ -31,10 +33,10 @@ export class DeviceEdits {
     { allowPending, secrets, ...device }: InputOf<"createDevice">,
     call: CallContext,
   ): Promise<contract.Device> {
-    const { calls, catalog, lookup } = this.#components;
+    const { calls, catalog, lookup, names } = this.#components;
     const { name, node, ...settings } = device;
     const namesake = catalog.nodeDevices().get(name)?.node;
-    call.tell?.({ target: name });
+    call.tell?.({ target: names.nameOf(name) });
     const after = { name, node, settings };
     demandEffects(this.#components, call.requester, { after });
     const startCommand = await prepareCommand(this.#components, { request: device, secrets, after }, call);
@@ -53,7 +55,7 @@ export class DeviceEdits {
     await this.#dropFailedChanges(after, undefined, call);
     if (namesake === undefined) return shown;
     const { takenNameWarnings } = await import("./node-names.ts");
-    const warnings = await takenNameWarnings(this.#components, name, namesake);
+    const warnings = takenNameWarnings(this.#components, name, namesake);
     return { ...shown, ...(warnings.length > 0 && { warnings }) };
   }
 
@@ -68,17 +70,18 @@ export class DeviceEdits {
     return device;
   }
 
-  async rename(request: InputOf<"renameDevice">, call: CallContext): Promise<contract.Device> {
-    const { renameDevice } = await import("./rename.ts");
-    const device = await renameDevice(this.#components, request, call);
-    call.tell?.({ isPending: isPending(device) });
-    return device;
+  rename(request: InputOf<"renameDevice">, call: CallContext): Promise<contract.Device> {
+    return renameDevice(this.#components, request, call);
   }
 
   async delete({ force, name, node }: InputOf<"deleteDevice">, call: CallContext): Promise<void> {
     const { catalog, endGrants, logger, lookup } = this.#components;
     const entry = this.#stranded(name, node) ?? lookup.resolve(name, node);
-    requireRevision(revisionOf({ ...entry.record, node: entry.node }), `The device ${name}`, call);
+    requireRevision(
+      revisionOf({ ...entry.record, node: entry.node }),
+      `The device ${nameOf(entry.info)}`,
+      call,
+    );
     const before = lookup.placed(entry);
     checkRemoval(entry);
     demandEffects(this.#components, call.requester, { before });
@@ -112,7 +115,11 @@ export class DeviceEdits {
       .get(name)
       ?.find(({ node }) => node === update.node);
     const current = named ?? this.#stranded(name) ?? lookup.resolve(name);
-    requireRevision(revisionOf({ ...current.record, node: current.node }), `The device ${name}`, call);
+    requireRevision(
+      revisionOf({ ...current.record, node: current.node }),
+      `The device ${nameOf(current.info)}`,
+      call,
+    );
     const { node = current.node } = update;
     const settings = updatedSettings(current.record.settings, update);
     const before = lookup.placed(current);

@@ -1,10 +1,10 @@
-import type { DeviceState } from "@pi-controller/device-model";
+import { type DeviceState, nameOf } from "@pi-controller/device-model";
 import { isGone } from "@pi-controller/procedures";
 import { sleepUntilWoken } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
 import type { Device } from "../contract/index.ts";
-import { infoOf } from "../device-info.ts";
+import { shownInfoOf } from "../device-info.ts";
 import type { PlacedDevice } from "../effects.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
 import type { DevicesContext } from "../ports.ts";
@@ -41,7 +41,7 @@ export class Lookup {
     const nodes = reachable.map((each) => membership.nameOf(each.node)).sort();
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `${nodes.join(" and ")} each have a device called ${name}. Say which node you mean, and delete one of them`,
+      `${nodes.join(" and ")} each have a device called ${nameOf(first.info)}. Say which node you mean, and delete one of them`,
     );
   }
 
@@ -87,7 +87,7 @@ export class Lookup {
           each.node === node && each.record.id === record.id && each.record.revision >= record.revision,
       ),
     );
-    return this.viewOf({ node, record, info: infoOf(record, node) }, state);
+    return this.viewOf({ node, record, info: shownInfoOf(record, node, this.#components.names) }, state);
   }
 
   viewOf(device: CatalogEntry, state: DeviceState): Device {

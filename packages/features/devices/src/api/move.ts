@@ -1,6 +1,6 @@
 // Moves a device to another node, and makes its thermostat, rules and command follow.
 import { isDeepStrictEqual } from "node:util";
-import { type DeviceState, type DeviceTrip, regulatedBy } from "@pi-controller/device-model";
+import { type DeviceState, type DeviceTrip, nameOf, regulatedBy } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry, Namesakes } from "../catalog.ts";
@@ -69,7 +69,7 @@ export async function finishMove(
   await removeTwins(components, device, call);
   if (removedNode !== undefined) await changes.loaded?.cancel({ name, node: removedNode }, call);
   // Whether the plug was running before the move is no longer known.
-  const warnings = isPlugOff ? [leftOff(name)] : [];
+  const warnings = isPlugOff ? [leftOff(nameOf(device.info))] : [];
   // The command and the rules could belong to another device of this name.
   if (catalog.all().get(name)?.length === 1)
     warnings.push(
@@ -100,7 +100,7 @@ async function removeTwins(
     if (twin.node === device.node || twin.record.id !== id) continue;
     demandEffects(components, call.requester, { before: lookup.placed(twin) });
     if (hasTripped(twin) && !hasTripped(device)) {
-      const message = `${name} has tripped on ${membership.nameOf(twin.node)}. Fix the cause, and reset it there first`;
+      const message = `${nameOf(device.info)} has tripped on ${membership.nameOf(twin.node)}. Fix the cause, and reset it there first`;
       throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections#trips" });
     }
     await removeDevice(components, twin, { isForced: true, endsGrants: false }, call);
@@ -157,11 +157,14 @@ async function bringThermostat(
   call: CallContext,
 ): Promise<string[]> {
   const { name, settings } = thermostat.record;
-  const failure = `The thermostat ${name} did not follow`;
+  const failure = `The thermostat ${nameOf(thermostat.info)} did not follow`;
   if (thermostat.node === node)
     return warningIfFails(failure, () => removeTwins(components, thermostat, call));
   const other = regulatedBy(thermostat.info).find((each) => components.catalog.find(each)?.node !== node);
-  if (other !== undefined) return [`The thermostat ${name} follows when you move ${other} too`];
+  if (other !== undefined)
+    return [
+      `The thermostat ${nameOf(thermostat.info)} follows when you move ${components.names.nameOf(other)} too`,
+    ];
   const destination = { node, settings, keepsTotal: true, allowPending: true };
   return warningIfFails(failure, async () => {
     const before = components.lookup.placed(thermostat);
@@ -178,7 +181,7 @@ async function resumeOutput(
   call: CallContext,
 ): Promise<string[]> {
   const { lookup, membership } = components;
-  const { name } = device.record;
+  const name = nameOf(device.info);
   if (device.pending?.change === "move-in" && original?.trip === undefined) {
     const gap = `${name} may be off, because nothing controls it until ${membership.nameOf(device.node)} is back`;
     return isSamePlug(device, former) && mayHaveRunByCommand(former.state) ? [`${gap}. ${SWITCH_ON}`] : [];
@@ -202,8 +205,10 @@ async function switchPlugOnAgain(
   if (!isSamePlug(device, former)) return [];
   const { command } = lastingCommandOf(device.record, former.state, now()) ?? {};
   if (command !== undefined)
-    return warningIfFails(`${name} stays off`, () => calls.call(setDevice, { ...command, name }, call));
-  return mayHaveRunByCommand(former.state) ? [leftOff(name)] : [];
+    return warningIfFails(`${nameOf(device.info)} stays off`, () =>
+      calls.call(setDevice, { ...command, name }, call),
+    );
+  return mayHaveRunByCommand(former.state) ? [leftOff(nameOf(device.info))] : [];
 }
 
 function leftOff(name: string): string {

@@ -2,10 +2,10 @@
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { renamedSettings } from "../references.ts";
+import { refersTo } from "../references.ts";
 import { checkBlocks } from "./check-blocks.ts";
 import type { EditComponents } from "./components.ts";
-import { renameInDevices } from "./rename.ts";
+import { followName } from "./follow-name.ts";
 
 /** A rule's node refuses the new name until that has reached it. */
 const RETRY_DELAYS_MS = [500, 2_000];
@@ -16,13 +16,13 @@ const RETRY_DELAYS_MS = [500, 2_000];
  * @returns a function that does so, once the node has been renamed. A rule or formula that cannot be saved reports its missing input
  * @throws MeshError PERMISSION_DENIED; FAILED_PRECONDITION if a role or token has the name, or a block would end meanwhile
  */
-export async function prepareNodeRename(
+export function prepareNodeRename(
   components: EditComponents,
   node: NodeId,
   call: CallContext,
-): Promise<() => Promise<void>> {
+): () => Promise<void> {
   const from = sensorNameOf(components, node);
-  const users = from === undefined ? [] : await resourcesUsing(components, from);
+  const users = from === undefined ? [] : resourcesUsing(components, from);
   if (from === undefined || users.length === 0) return async () => {};
   if (users.includes("roles") || users.includes("tokens"))
     throw new MeshError(
@@ -34,15 +34,10 @@ export async function prepareNodeRename(
   // The revision that the caller expects is the node's.
   const nested = { ...call, ifMatch: undefined, tell: () => {} };
   return async () => {
-    const { clock, logger, renameIn, rules } = components;
+    const { clock, logger } = components;
     const to = sensorNameOf(components, node);
     if (to === undefined || to === from) return;
-    const renaming = { from, to };
-    const follow = async (): Promise<string[]> => [
-      ...(await renameInDevices(components, renaming, nested)),
-      ...((await rules?.follow({ devices: [to], renaming }, nested)) ?? []),
-      ...((await renameIn?.views(renaming, nested)) ?? []),
-    ];
+    const follow = (): Promise<string[]> => followName(components, { from, to }, nested);
     let warnings = await follow();
     for (const delayMs of RETRY_DELAYS_MS)
       if (warnings.length > 0) warnings = await sleep(clock, delayMs).then(follow);
@@ -51,12 +46,8 @@ export async function prepareNodeRename(
 }
 
 /** Warns if a new device has taken the name of this node's sensor, and that name is in use. */
-export async function takenNameWarnings(
-  components: EditComponents,
-  name: string,
-  node: NodeId,
-): Promise<string[]> {
-  const users = await resourcesUsing(components, name);
+export function takenNameWarnings(components: EditComponents, name: string, node: NodeId): string[] {
+  const users = resourcesUsing(components, name);
   if (users.length === 0) return [];
   const advice = `Where they should read the node, write ${sensorNameOf(components, node)}`;
   return [`${name} is also a node. These now use the new device: ${users.join(", ")}. ${advice}`];
@@ -66,13 +57,11 @@ function sensorNameOf({ catalog }: EditComponents, node: NodeId): string | undef
   return [...catalog.nodeDevices().values()].find((info) => info.node === node)?.name;
 }
 
-async function resourcesUsing({ catalog, renameIn, rules }: EditComponents, name: string): Promise<string[]> {
-  // Any other name shows which settings a rename would change.
-  const renaming = { from: name, to: `${name}-renamed` };
+function resourcesUsing({ catalog, renameIn, rules }: EditComponents, name: string): string[] {
   const uses = {
-    devices: catalog.entries().some(({ record }) => renamedSettings(record.settings, renaming) !== undefined),
+    devices: catalog.entries().some(({ record }) => refersTo(record.settings, name)),
     rules: rules?.references().some(({ devices }) => devices.includes(name)),
-    ...(await renameIn?.using(name)),
+    ...renameIn?.using(name),
   };
   return Object.entries(uses).flatMap(([resource, isUsing]) => (isUsing === true ? resource : []));
 }

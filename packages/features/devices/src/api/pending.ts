@@ -58,6 +58,7 @@ export function checkPullsOffline(components: EditComponents, wanted: Wanted): v
   const former = current?.record ?? catalog.publishedAt({ name, node: movedFrom ?? node });
   checkOffPull(wanted, publishedPullsOf(components, node), {
     devices: catalog.entries().map(({ record }) => record),
+    names: components.names,
     former: move?.formerSettings ?? former?.settings,
   });
 }
@@ -79,20 +80,20 @@ export async function checkedPlan(
   components: EditComponents,
   { current, movedFrom, name, node, settings }: Wanted,
 ): Promise<DevicePlan> {
-  const { catalog, changes, membership, sensors } = components;
+  const { catalog, changes, membership, names, sensors } = components;
   const all = catalog.entries();
   const others = all.filter((each) => each.node === node && each !== current).map(({ record }) => record);
-  const there = { catalog, membership, network: { self: node } };
+  const there = { catalog, membership, names, network: { self: node } };
   if (current === undefined) {
     checkNewDevice(there, name, { others, movedFrom });
     if (changes.loaded?.open(node).some((open) => open.published?.name === name && open.name !== name))
-      throw nameStillInUse(name, membership.nameOf(node), "name");
+      throw nameStillInUse(name, membership.nameOf(node));
   }
   await loadCodeFor(settings);
   const devices = () => [...all.map(({ info }) => info), ...catalog.nodeDevices().values()];
   const plan = await planDevice(settings, { sensors, self: { name, node }, devices });
   checkPins(plan, components.boardOf(node));
-  checkWiring(plan, others);
+  checkWiring(plan, others, names);
   checkInterlock(there, plan, { others, movedFrom });
   return plan;
 }
@@ -113,7 +114,7 @@ function checkPins({ settings }: DevicePlan, board: Board | undefined): void {
 }
 
 /** A node that is down has not freed the name, so it could apply one device's rules to the other. */
-export function nameStillInUse(name: string, nodeName: string, field: string): MeshError {
+function nameStillInUse(name: string, nodeName: string): MeshError {
   const message = `${nodeName} still has a device called ${name}. Choose another name, or wait until the node is back`;
-  return new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }] });
+  return new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "name", message }] });
 }

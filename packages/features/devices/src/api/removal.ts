@@ -77,13 +77,13 @@ async function removeLater(
 }
 
 function needsForce(
-  { membership }: EditComponents,
+  { membership, names }: EditComponents,
   { node, record }: Pick<CatalogEntry, "node" | "record">,
 ): MeshError {
   const advice = "Use force to delete it anyway: the node then removes it when it is back";
   return new MeshError(
     "UNAVAILABLE",
-    `${record.name} is on ${membership.nameOf(node)}, which is down. ${advice}`,
+    `${names.nameOf(record.name)} is on ${membership.nameOf(node)}, which is down. ${advice}`,
     {
       fields: [{ field: "force", message: "is required while its node is down" }],
       manual: "concepts/failures",

@@ -1,5 +1,11 @@
 import { hash } from "node:crypto";
-import type { DeviceAlarm, DeviceInfo, DeviceState, DeviceUse } from "@pi-controller/device-model";
+import {
+  type DeviceAlarm,
+  type DeviceInfo,
+  type DeviceState,
+  type DeviceUse,
+  nameOf,
+} from "@pi-controller/device-model";
 import { canonicalJson } from "@pi-controller/document";
 import type { Requester } from "@pi-controller/procedures";
 import type { DeviceCatalog, Namesakes } from "../catalog.ts";
@@ -79,13 +85,15 @@ interface Viewer {
   readonly verb: "list" | "watch";
 }
 
-/** The devices that match a filter, and for which the user has the right. */
+/** The devices that match a filter, and for which the user has the right, in order of name. */
 export function visibleDevices(
   catalog: Pick<DeviceCatalog, "all">,
   filter: DeviceFilter,
   viewer: Viewer,
 ): Namesakes[] {
-  return [...catalog.all().values()].filter(([{ info }]) => isVisible(info, filter, viewer));
+  return [...catalog.all().values()]
+    .filter(([{ info }]) => isVisible(info, filter, viewer))
+    .sort(([one], [other]) => (nameOf(one.info) < nameOf(other.info) ? -1 : 1));
 }
 
 /** Likewise for the sensors that stand for nodes. Empty unless the filter asks for them. */

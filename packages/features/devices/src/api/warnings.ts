@@ -1,6 +1,6 @@
 import { errorMessage } from "@pi-controller/runtime";
 
-/** For the steps after a move or a rename, none of which must keep the others from running. @param consequence begins the warning */
+/** For the steps after a move, none of which must keep the others from running. @param consequence begins the warning */
 export async function warningIfFails(consequence: string, step: () => Promise<unknown>): Promise<string[]> {
   try {
     await step();

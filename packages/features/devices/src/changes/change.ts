@@ -1,5 +1,7 @@
 // What a signed change of a device means. Its schema is in `records.ts`, which every peer loads.
+
 import { hash } from "node:crypto";
+import { type DeviceNames } from "@pi-controller/device-model";
 import { canonicalJson } from "@pi-controller/document";
 import { type Access, parseJson } from "@pi-controller/schema";
 import { type DeviceSettings, deviceSchema } from "../contract/index.ts";
@@ -72,6 +74,15 @@ export function replaces(change: Change, held: Version | undefined): boolean {
   return change.replaces.includes(fingerprintOf(held, change.part));
 }
 
+/** The labels of this version, if a deletion's author has seen others. */
+export function labelsLostBy(
+  { labelsSeen }: Change,
+  held: Version | undefined,
+): Partial<DeviceSettings> | undefined {
+  if (held === undefined || labelsSeen === undefined) return undefined;
+  return fingerprintOf(held, "labels") === labelsSeen ? undefined : partOf(held.settings, "labels");
+}
+
 /** The device after the change. One that it creates also takes the other part from it. */
 export function outcomeOf(change: Change, held: Version | undefined): Version | undefined {
   const wanted = wantedBy(change);
@@ -99,9 +110,12 @@ export function stampOf(change: Change): { readonly version: number; readonly di
   return { version: change.version, digest: digestOf(change) };
 }
 
-export function describeChange({ formerName, name, part, text }: Change): string {
+export function describeChange(
+  { formerName, name, part, text }: Change,
+  names: Pick<DeviceNames, "nameOf">,
+): string {
   if (part === "name") return `Renaming of the device ${formerName} to ${name}`;
-  return describeDevice(name, { isDeleted: text === null });
+  return describeDevice(names.nameOf(name), { isDeleted: text === null });
 }
 
 export function describeDevice(name: string, { isDeleted }: { readonly isDeleted: boolean }): string {

@@ -1,4 +1,6 @@
 // How the changes of devices that did not take effect are shown to users, and restored.
+import { nameOf } from "@pi-controller/device-model";
+import { describeChanges } from "@pi-controller/feature/backup";
 import type { Conflict, ConflictSide } from "@pi-controller/feature/conflicts";
 import type { ConflictOptions } from "@pi-controller/feature/lost-records";
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
@@ -32,7 +34,7 @@ import {
 } from "./change.ts";
 import { type OpenChanges, unlistedPendingOf } from "./open-changes.ts";
 
-export interface ConflictComponents extends Pick<DevicesContext, "calls" | "membership"> {
+export interface ConflictComponents extends Pick<DevicesContext, "calls" | "membership" | "names"> {
   readonly catalog: Pick<DeviceCatalog, "all" | "entries">;
 }
 
@@ -40,7 +42,7 @@ export interface ConflictComponents extends Pick<DevicesContext, "calls" | "memb
 export function conflictOptions(components: ConflictComponents): ConflictOptions<Change> {
   return {
     contentOf: (change) => wantedContentOf(change) ?? {},
-    pageOf: ({ name }) => `devices/${name}`,
+    pageOf: ({ name }) => `devices/${components.names.nameOf(name)}`,
     restorerOf: (lost) => (call) => restore(components, lost, call),
   };
 }
@@ -51,12 +53,12 @@ export function refusedChanges(components: ConflictComponents, open: OpenChanges
   return overtaken(open).map((change) => ({
     kind: "device",
     key: `${digestOf(change)} ${fingerprintOf(published, change.part)}`,
-    lost: { description: describeChange(change), content: wantedContentOf(change) },
+    lost: { description: describeChange(change, components.names), content: wantedContentOf(change) },
     current: {
-      description: describeDevice(name, { isDeleted: published === undefined }),
+      description: describeDevice(components.names.nameOf(name), { isDeleted: published === undefined }),
       content: contentOf(change, published),
     },
-    page: `devices/${name}`,
+    page: `devices/${components.names.nameOf(name)}`,
     right: rightToMake(change),
     restore: (call) => restore(components, change, call),
     discard: async (call) => {
@@ -68,14 +70,15 @@ export function refusedChanges(components: ConflictComponents, open: OpenChanges
 /** Undefined if the change is listed as a conflict instead. */
 export function problemOf(components: ConflictComponents, open: OpenChanges): Problem | undefined {
   if (overtaken(open).length === open.parts.length) return undefined;
-  const { intended, name, node } = open;
+  const { intended, name: id, node } = open;
+  const name = components.names.nameOf(id);
   const pending = unlistedPendingOf(components, open);
   const hasFailed = pending.state === "failed";
   const advice = components.membership.all().includes(node)
     ? adviceFor(pending)
     : `Move the device with pictl devices update ${name} --node NODE, delete it`;
   return {
-    key: `device change ${node} ${name}`,
+    key: `device change ${node} ${id}`,
     severity: "warning",
     title: `The device ${name} has ${hasFailed ? "a change that failed" : "a pending change"}`,
     text: describePending(pending, components.membership.nameOf(node)),
@@ -84,10 +87,32 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
         ? "Bring its former node back, or remove that node from the mesh."
         : `${advice}, or cancel the change with pictl devices cancel ${name}.`,
     page: intended === undefined ? "devices" : `devices/${name}`,
-    right: { verb: "get", resource: "devices", name },
+    right: { verb: "get", resource: "devices", name: id },
     sinceMs: Date.parse(pending.since),
     causes: hasFailed ? [] : [nodeProblemKey(node)],
     isMeshWide: true,
+  };
+}
+
+/** Only a user can give them to the device on its new node. The problem ends with the next edit of its labels. */
+export function lostLabelsProblem(
+  { catalog, membership }: ConflictComponents,
+  { id, labelsSeen, node }: Change,
+  lost: object | undefined,
+): Problem | undefined {
+  const moved = lost && catalog.entries().find(({ record }) => record.id === id);
+  if (moved === undefined || fingerprintOf(moved.record, "labels") !== labelsSeen) return undefined;
+  const [name, formerNode] = [nameOf(moved.info), membership.nameOf(node)];
+  const unset = Object.fromEntries(LABELS.map((label) => [label, undefined]));
+  const changes = describeChanges(moved.record.settings, { ...unset, ...lost });
+  return {
+    key: `lost labels ${moved.record.name}`,
+    severity: "warning",
+    title: `An edit of the device ${name} did not follow its move`,
+    text: `It was edited on ${formerNode}, which had not heard of the move yet: ${changes}.`,
+    remedy: "Make the edit again.",
+    page: `devices/${name}`,
+    right: { verb: "get", resource: "devices", name: moved.record.name },
   };
 }
 
@@ -129,7 +154,7 @@ async function restore(
   const name = present?.record.name ?? lost.name;
   if (part === "name") {
     if (present === undefined) throw deviceNotFound(lost.formerName ?? name);
-    return calls.call(renameDevice, { name, newName: lost.name, allowPending: true }, call);
+    return calls.call(renameDevice, { name, newName: lost.name }, call);
   }
   const wanted = wantedBy(lost)?.settings;
   if (wanted === undefined) return calls.call(deleteDevice, { name, node, force: true }, call);

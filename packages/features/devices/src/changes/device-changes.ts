@@ -30,7 +30,7 @@ import {
   stampOf,
   wantedBy,
 } from "./change.ts";
-import { conflictOptions, problemOf, refusedChanges } from "./conflicts.ts";
+import { conflictOptions, lostLabelsProblem, problemOf, refusedChanges } from "./conflicts.ts";
 import { Follower, type FollowerComponents } from "./follower.ts";
 import {
   entryOf,
@@ -46,7 +46,7 @@ import { receiptFor } from "./receipts.ts";
 export const changesFormat = stateMap(changeSchema);
 
 export interface DeviceChangesComponents
-  extends Omit<FollowerComponents, "accepted" | "records" | "statuses"> {
+  extends Omit<FollowerComponents, "accepted" | "catalog" | "records" | "statuses"> {
   readonly catalog: Pick<
     DeviceCatalog,
     "all" | "entries" | "find" | "nodeDevices" | "observe" | "publishedAt" | "publishedWithId" | "refresh"
@@ -101,7 +101,7 @@ export class DeviceChanges implements Service {
       digestOf,
       keyOf: keyOfChange,
       rightsOf: (change) => [rightToMake(change)],
-      describe: describeChange,
+      describe: (change) => describeChange(change, components.names),
       isDeletion: ({ text }) => text === null,
       removerOf:
         ({ name, node }) =>
@@ -180,12 +180,6 @@ export class DeviceChanges implements Service {
     return named.find(({ intended }) => intended !== undefined) ?? named[0];
   }
 
-  /** The name that a pending rename, or its cancellation, has taken from a device. Its node may never have known that name. */
-  formerNameOf({ node, record: { id, name } }: CatalogEntry): string | undefined {
-    const rename = this.#file.get(keyOfChange({ id, name, node, part: "name" }));
-    return rename?.name === name ? rename.formerName : undefined;
-  }
-
   /** A node's devices as its pending changes will leave them. */
   overlay(node: NodeId, published: readonly CatalogEntry[]): readonly CatalogEntry[] {
     const open = this.open(node);
@@ -225,11 +219,6 @@ export class DeviceChanges implements Service {
         .map((part) => this.#draft({ ...place, name, part }, shown, wanted));
       return this.#commit(drafts, call, beforeStoring);
     });
-  }
-
-  /** Signs a new name, and stores it for the device's node. @throws MeshError as `save` */
-  rename({ node, record }: CatalogEntry, newName: string, call: CallContext): Promise<void> {
-    return this.#writes.run(() => this.#commit([this.#renameDraft({ ...record, node }, newName)], call));
   }
 
   /**
@@ -290,6 +279,15 @@ export class DeviceChanges implements Service {
     return this.open().flatMap((open) => problemOf(this.#components, open) ?? []);
   }
 
+  /** The labels that this node's devices were given while other nodes moved them away. */
+  lostLabels(): Problem[] {
+    return this.#file
+      .values()
+      .flatMap(
+        (change) => lostLabelsProblem(this.#components, change, this.follower.lostLabelsOf(change)) ?? [],
+      );
+  }
+
   /** A change that was applied is history, and needs no signature any more. */
   async signedRecords(): Promise<SignedRecord[]> {
     const open = this.open().flatMap(({ parts }) => parts.map(({ change }) => change));
@@ -331,7 +329,10 @@ export class DeviceChanges implements Service {
   ): Draft {
     const earlier = this.#file.get(keyOfChange({ id: "", name, node, part }));
     const draft = { name, node, part, replaces: this.#replacedBy(earlier, fingerprintOf(seen, part)) };
-    if (wanted === undefined) return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null };
+    if (wanted === undefined) {
+      const labelsSeen = fingerprintOf(this.#components.catalog.publishedAt({ name, node }), "labels");
+      return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null, labelsSeen };
+    }
     const { channels, id, intervalSeconds, resource, settings } = wanted;
     const plan = JSON.parse(canonicalJson({ channels, intervalSeconds, resource })) as Change["plan"];
     // An edit of a device that is on its way must not drop its protection.
@@ -342,7 +343,7 @@ export class DeviceChanges implements Service {
     return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && wiring) };
   }
 
-  /** If both names are the same, it only withdraws the rename of a device that is gone. */
+  /** Cancels a rename that an earlier release has left pending. Both names are the same if the device is gone. */
   #renameDraft({ id, name: formerName, node }: Place & Pick<Change, "id">, name: string): Draft {
     const draft = { id, name, formerName, node, part: "name", text: "" } as const;
     const earlier = name === formerName ? undefined : this.#file.get(keyOfChange(draft));

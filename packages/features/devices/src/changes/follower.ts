@@ -5,6 +5,7 @@ import { demand, type Requester } from "@pi-controller/procedures";
 import { Reconciler } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
+import type { DeviceCatalog } from "../catalog.ts";
 import { operating } from "../contract/index.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
@@ -13,6 +14,7 @@ import {
   digestOf,
   fingerprintOf,
   isSatisfied,
+  labelsLostBy,
   outcomeOf,
   replaces,
   rightToMake,
@@ -29,10 +31,13 @@ const appliedSchema = z.object({
   /** The fingerprints of the part before and after the change. */
   before: z.string(),
   after: z.string(),
+  /** For a deletion: the labels that the device had, if they were edited since its author saw them. */
+  lostLabels: z.record(z.string(), z.unknown()).optional(),
 });
 export const appliedFormat = stateMap(appliedSchema);
 
 export interface FollowerComponents extends DevicesContext, Pick<DevicesPorts, "rules"> {
+  readonly catalog: Pick<DeviceCatalog, "publishedWithId">;
   readonly local: () => Promise<Pick<LocalDevices, "editor" | "listed">>;
   /** See `ReportUrls.inherit`. */
   readonly inheritReportUrl: (id: string, from: NodeId) => Promise<void>;
@@ -91,6 +96,11 @@ export class Follower {
     return last !== undefined && (last.version > change.version || last.digest === digestOf(change));
   }
 
+  lostLabelsOf(change: Change): object | undefined {
+    const last = this.#applied.get(keyOfChange(change));
+    return last?.digest === digestOf(change) ? last.lostLabels : undefined;
+  }
+
   hasUntried(name: string): boolean {
     const isAboutIt = (change: Change) => change.name === name || change.formerName === name;
     return this.#open().some((change) => isAboutIt(change) && !this.#failures.has(change));
@@ -117,15 +127,15 @@ export class Follower {
   }
 
   #open(): Change[] {
-    const open = this.#own(this.#components.accepted()).filter((change) => !this.hasApplied(change));
-    // Labels would be dropped if their device did not exist yet.
-    const isWaiting = ({ name, part }: Change) =>
-      part === "labels" && open.some((other) => other.name === name && this.#isCreation(other));
+    const { accepted, catalog } = this.#components;
+    const own = this.#own(accepted());
+    const open = own.filter((change) => !this.hasApplied(change));
+    // Labels would be dropped if their device did not exist yet. Its creation may not even have been accepted.
+    const isWaiting = (change: Change) =>
+      change.part === "labels" &&
+      catalog.publishedWithId(change) === undefined &&
+      !own.some(({ id, text }) => id === change.id && text === null);
     return open.filter((change) => !isWaiting(change)).sort((one, other) => rankOf(one) - rankOf(other));
-  }
-
-  #isCreation(change: Change): boolean {
-    return change.part === "wiring" && change.text !== null && !this.#failures.has(change);
   }
 
   async #try(change: Change): Promise<void> {
@@ -136,9 +146,16 @@ export class Follower {
         devices.listed().find((record) => record.id === id) ??
         devices.listed().find((record) => record.name === name);
       const before = fingerprintOf(held(), part);
+      const lostLabels = labelsLostBy(change, held());
       if (!isSatisfied(change, held())) await this.#apply(change, held(), devices.editor);
       const after = fingerprintOf(held(), part);
-      await this.#applied.set(keyOfChange(change), { version, digest: digestOf(change), before, after });
+      await this.#applied.set(keyOfChange(change), {
+        version,
+        digest: digestOf(change),
+        before,
+        after,
+        lostLabels,
+      });
     } catch (error) {
       const isExpected = error instanceof MeshError;
       if (!isExpected) this.#components.logger.error({ error, device: name }, "Could not change a device");

@@ -9,11 +9,9 @@ import {
   createDevice,
   type DeviceSettings,
   deleteDevice,
-  describePending,
   getDevice,
   listDevices,
   operating,
-  renameDevice,
   updateDevice,
 } from "../contract/index.ts";
 import { changesCollection, devicesCollection, keyOfChange } from "../records.ts";
@@ -72,28 +70,6 @@ describe("an edit of a device whose node is off", () => {
     });
   });
 
-  it("outlasts the cancellation of a later rename", async () => {
-    const home = await homeWithNodeOff();
-    await edit(home, { max: 5 });
-    await home.mesh.call(renameDevice, { name: "limit", newName: "cap", allowPending: true });
-    const { warnings } = await home.mesh.call(cancelDeviceChange, { name: "cap" });
-    await bringBack(home);
-    expect((await shown(home, "c")).settings.max).toBe(5);
-    expect(warnings).toEqual([expect.stringContaining("other changes of limit are still pending")]);
-  });
-
-  it("is described with the old name if it is a rename", async () => {
-    const home = await homeWithNodeOff();
-    const { pending } = await home.mesh.call(renameDevice, {
-      name: "limit",
-      newName: "cap",
-      allowPending: true,
-    });
-    expect(pending && describePending(pending, "c")).toBe(
-      "The new name for limit is saved, and waits for c.",
-    );
-  });
-
   it("is shown as pending on every node, and applied when its node is back", async () => {
     const home = await homeWithNodeOff();
     const since = new Date(home.mesh.clock.now()).toISOString();
@@ -116,6 +92,23 @@ describe("an edit of a device whose node is off", () => {
     expect(problems?.filter(isProblem).map(({ text }) => text)).toContain(
       "The change is saved, and waits for c.",
     );
+  });
+
+  it("waits for the creation of its device, if that arrives later", async () => {
+    const home = await homeWithNodeOff();
+    await create(home, "level", LIMIT);
+    await home.mesh.call(updateDevice, { name: "level", room: "Shed", allowPending: true });
+    const records = home.mesh.node("a").documents.mesh.collection(changesCollection);
+    const [labels, creation] = records.all().toSorted((one, other) => one.part.localeCompare(other.part));
+    // No other node is there to give it both changes at once.
+    for (const node of ["a", "b"]) home.mesh.crash(node);
+    await bringBack(home);
+    const own = home.mesh.node("c").documents.mesh.collection(changesCollection);
+    for (const change of [labels, creation].flatMap((each) => each ?? [])) {
+      await home.mesh.run(own.put(keyOfChange(change), change));
+      await home.run(1_000);
+    }
+    expect(await home.mesh.call(getDevice, { name: "level" }, { at: "c" })).toMatchObject({ room: "Shed" });
   });
 
   it("builds on the edits before it", async () => {

@@ -122,8 +122,7 @@ export const cli: FeatureCli = {
     }),
     command(renameDevice, {
       example: "pump garden-pump",
-      negatedFlags: NOT_PENDING,
-      call: (client, input) => savePending((field) => client.call(renameDevice, { ...field, ...input })),
+      negatedFlags: { "allow-pending": "Has no effect" },
     }),
     command(saveBatch, {
       example: "devices.update,input=name=pump",

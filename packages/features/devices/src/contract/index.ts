@@ -54,7 +54,7 @@ export const deviceSchema = deviceInfoSchema.extend({
   duplicates: z.array(nodeIdSchema).optional(),
   /** Set until its node has applied its latest change. Unless that has failed, the other fields show the device with it. */
   pending: pendingChangeSchema.optional(),
-  /** Only in the answer to a change: what it has left to check, such as a rule that could not follow a rename. */
+  /** Only in the answer to a change: what it has left to check, such as a rule that could not follow a move. */
   warnings: z.array(z.string()).optional(),
 });
 export type Device = z.infer<typeof deviceSchema>;
@@ -86,6 +86,8 @@ const allowPending = z
   .boolean()
   .optional()
   .describe("Saves it even if its node is down, which then applies it when it is back");
+
+const NOT_NEEDED = "Has no effect";
 
 const deviceFilterSchema = z.strictObject({
   node: nodeIdSchema.optional().describe("Only the devices of this node"),
@@ -172,27 +174,23 @@ export type DeviceUpdate = Omit<z.infer<typeof updateDevice.input>, "allowPendin
 
 export const renameDevice = procedure({
   name: "devices.rename",
-  summary: "Rename a device, also in its rules, formulas, views, roles and API tokens",
+  summary: "Rename a device",
   description:
-    "It keeps its history, report URL and MQTT topics. Repeat a rename that was interrupted to finish it.",
+    "It goes on running, even if its node is down. Its rules, formulas, views, roles and API tokens show the new name. It keeps its history, report URL and MQTT topics.",
   input: z.strictObject({
     name,
-    newName: deviceNameSchema.describe("Its new name"),
+    newName: dnsLabelSchema.describe("Its new name"),
     node: whichNode,
-    secrets,
-    password: passwordSchema
-      .optional()
-      .describe("Your own password, if a role or API token names the device"),
-    allowPending,
+    secrets: secrets.describe(NOT_NEEDED),
+    password: passwordSchema.optional().describe(NOT_NEEDED),
+    allowPending: allowPending.describe(NOT_NEEDED),
   }),
   output: deviceSchema,
   right: { verb: "update", resource: "devices", name: "name" },
   changes: "configuration",
-  changesWithPassword: "credentials",
   idempotency: "none",
-  isUntimed: true,
   errors: ["NOT_FOUND", "ALREADY_EXISTS", "FAILED_PRECONDITION"],
-  http: { method: "POST", path: `${path}/{name}/rename`, mayBePending: true },
+  http: { method: "POST", path: `${path}/{name}/rename` },
 });
 
 export const cancelDeviceChange = procedure({

@@ -8,6 +8,7 @@ import {
   formulaSchema,
   meterSchema,
   sensorSourceSchema,
+  textWithFormulasSchema,
   tileLabelsSchema,
 } from "@pi-controller/device-model";
 import {
@@ -162,8 +163,7 @@ export const deviceSettingsSchema = z.strictObject({
     .boolean()
     .optional()
     .describe("The command keeps running, and prints or reads a line for each value"),
-  text: z
-    .string()
+  text: textWithFormulasSchema
     .min(1)
     .max(500)
     .optional()

@@ -1,4 +1,5 @@
 // Refuses a heater, pump, valve or cover that would be on while its Pi boots or is shut down.
+import { type DeviceNames } from "@pi-controller/device-model";
 import { headerOf } from "@pi-controller/hardware";
 import type { Board, NodeId } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
@@ -15,6 +16,7 @@ interface Components extends Pick<DevicesContext, "boardOf"> {
 type Device = Pick<DeviceRecord, "formerName" | "name" | "settings">;
 
 interface Surroundings {
+  readonly names?: Pick<DeviceNames, "nameOf">;
   /** The mesh's devices before the change, with those that stand for thermostat rules. Of namesakes, the last counts. */
   readonly devices: readonly Device[];
   /** The device's settings so far. */
@@ -47,7 +49,7 @@ export function publishedPullsOf({ boardOf, catalog }: Components, node: NodeId)
 export function pullRefusalOf(
   { name, settings }: Device,
   header: HeaderPulls,
-  { devices, former }: Surroundings,
+  { devices, former, names }: Surroundings,
 ): { readonly field: string; readonly message: string } | undefined {
   const isHeated = (output?: string): boolean =>
     output !== undefined && devices.some((each) => heaterOf(each.settings) === output);
@@ -57,7 +59,7 @@ export function pullRefusalOf(
       : bootRefusalOf(settings, header, former);
   const output = devices.findLast((each) => each.name === heaterOf(settings));
   if (output === undefined || isHeated(output.name) || isHeated(output.formerName)) return undefined;
-  const message = heatingRefusalOf(output, header);
+  const message = heatingRefusalOf({ ...output, name: names?.nameOf(output.name) ?? output.name }, header);
   const field = settings.heat === undefined ? "output" : "heat";
   return message === undefined ? undefined : { field, message };
 }

@@ -5,6 +5,7 @@ import {
   describeQuantity,
   followsSun,
   MAX_SUN_OFFSET_MINUTES,
+  nameOf,
   parseDayTime,
   type RegulatorSettings,
   regulatedBy,
@@ -44,7 +45,7 @@ export const thermostatKind: Kind = {
     for (const field of ["output", "heat", "cool"] as const)
       if (settings[field] !== undefined) checkOutput(field, settings, surroundings);
     checkPid(settings);
-    checkTargets(settings, measured);
+    checkTargets(settings, measured, nameOf(deviceIn("sensor", settings, surroundings)));
     return thermostatPlan(settings, measured);
   },
 };
@@ -139,7 +140,8 @@ function checkSchedule(schedule: readonly SwitchPoint[]): void {
 
 function checkSensor(settings: DeviceSettings, surroundings: Surroundings): Channel {
   const sensor = deviceIn("sensor", settings, surroundings);
-  const { channels, intervalSeconds = 0, kind, name } = sensor;
+  const { channels, intervalSeconds = 0, kind } = sensor;
+  const name = nameOf(sensor);
   if (kind !== "sensor") throw invalid("sensor", `must be a sensor, but ${name} is a ${kind}`);
   const measured = channelOf(sensor, settings.channel, "thermostat");
   if (measured === undefined)
@@ -201,17 +203,17 @@ function checkOutput(
   const output = deviceIn(field, settings, surroundings);
   if (!canBeRegulated(output)) throw invalid(field, "must be a switch that is not momentary, or a dimmer");
   if (output.node !== self.node)
-    throw invalid("node", `must be the node of the thermostat's output, ${output.name}`);
+    throw invalid("node", `must be the node of the thermostat's output, ${nameOf(output)}`);
   const rival = devices().find(
     ({ name, node, thermostat }) =>
       name !== self.name && node === self.node && regulatedBy({ thermostat }).includes(output.name),
   );
   if (rival === undefined) return;
-  const message = `The thermostat ${rival.definedByRule ?? rival.name} already controls ${output.name}`;
+  const message = `The thermostat ${rival.definedByRule ?? nameOf(rival)} already controls ${nameOf(output)}`;
   throw new MeshError("FAILED_PRECONDITION", message, { fields: [{ field, message }] });
 }
 
-function checkTargets(settings: DeviceSettings, measured: Channel): void {
+function checkTargets(settings: DeviceSettings, measured: Channel, sensorName: string): void {
   const { max, min } = settings;
   if (min !== undefined && max !== undefined && min >= max)
     throw invalid("max", `must be more than min, ${min}`);
@@ -226,7 +228,7 @@ function checkTargets(settings: DeviceSettings, measured: Channel): void {
       const [from, to] = [measured.min, measured.max].map((end) => describeQuantity(end ?? 0, measured));
       throw invalid(
         field,
-        `the band around ${target} is out of range: ${settings.sensor} measures from ${from} to ${to}`,
+        `the band around ${target} is out of range: ${sensorName} measures from ${from} to ${to}`,
       );
     }
     if (min !== undefined && target < min) throw invalid(field, `must be at least min, ${min}`);

@@ -7,7 +7,7 @@ import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 
 interface Components
-  extends Pick<DevicesContext, "clock" | "logger" | "random">,
+  extends Pick<DevicesContext, "clock" | "logger" | "names" | "random">,
     Pick<DevicesPorts, "editBootLevels"> {
   readonly definitions: { readonly records: readonly DeviceRecord[] };
   /** The queue of device changes. A write in the middle of a change would bring back a withdrawn level. */
@@ -66,7 +66,7 @@ export class BootLevels {
       await this.#edit((levels) => without(levels, stale));
     } catch (error) {
       this.#components.shutdown.throwIfAborted();
-      const message = `${before.name} was not changed, because its boot level could not be removed from config.txt: ${errorMessage(error)}`;
+      const message = `${this.#components.names.nameOf(before.name)} was not changed, because its boot level could not be removed from config.txt: ${errorMessage(error)}`;
       throw new MeshError("FAILED_PRECONDITION", message, {
         cause: error,
         manual: "guides/boot#boot-levels",

@@ -3,7 +3,7 @@ import type { DeviceCatalog } from "../catalog.ts";
 import type { DevicesContext } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 
-interface Components extends Pick<DevicesContext, "membership"> {
+interface Components extends Pick<DevicesContext, "membership" | "names"> {
   /** `self` is the node that the device is for. */
   readonly network: Pick<DevicesContext["network"], "self">;
   readonly catalog: Pick<DeviceCatalog, "all">;
@@ -20,7 +20,7 @@ type Named = Pick<DeviceRecord, "name" | "settings">;
 
 /** Applies `checkInterlockAmong` to a device of this node. */
 export function checkInterlock(
-  { catalog, membership, network }: Components,
+  { catalog, membership, names, network }: Components,
   { settings }: Pick<DeviceRecord, "settings">,
   { movedFrom, others }: Options,
 ): void {
@@ -29,7 +29,8 @@ export function checkInterlock(
     .flat()
     .filter(({ node }) => ![network.self, movedFrom].includes(node))
     .map(({ node, record }) => ({ ...record, nodeName: membership.nameOf(node) }));
-  checkInterlockAmong(settings, others, elsewhere);
+  const withName = <Device extends Named>(each: Device) => ({ ...each, name: names.nameOf(each.name) });
+  checkInterlockAmong(settings, others.map(withName), elsewhere.map(withName));
 }
 
 /**

@@ -4,7 +4,7 @@ import { MAX_DEVICES_PER_NODE } from "../contract/index.ts";
 import type { DevicesContext } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 
-interface Components extends Pick<DevicesContext, "membership"> {
+interface Components extends Pick<DevicesContext, "membership" | "names"> {
   /** `self` is the node that the device is for. */
   readonly network: Pick<DevicesContext["network"], "self">;
   readonly catalog: Pick<DeviceCatalog, "all" | "entries">;
@@ -27,7 +27,7 @@ export function checkNewDevice(components: Components, name: string, { movedFrom
 
 /** @throws MeshError ALREADY_EXISTS that names the field */
 export function checkNameIsFree(
-  { catalog, membership, network }: Components,
+  { catalog, membership, names, network }: Components,
   name: string,
   { field, movedFrom }: { readonly field: string; readonly movedFrom?: NodeId | undefined },
 ): void {
@@ -36,13 +36,13 @@ export function checkNameIsFree(
     node === network.self ? record.isMissing !== true : node !== movedFrom,
   );
   if (taken !== undefined) {
-    const message = `There is already a device called ${name}, on ${membership.nameOf(taken.node)}`;
+    const message = `There is already a device called ${names.nameOf(name)}, on ${membership.nameOf(taken.node)}`;
     throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field, message }] });
   }
 }
 
 /**
- * A renamed device keeps its first name on MQTT, so a new device of that name needs another there.
+ * A device that an earlier release has renamed keeps its first name on MQTT, so a new device of that name needs another there.
  *
  * @returns undefined if it can use its name
  */

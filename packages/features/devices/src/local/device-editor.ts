@@ -94,11 +94,10 @@ export class DeviceEditor {
     await this.#components.reservations.checkFree(record.name, record);
   }
 
-  /** See `renameOwnDevice`. @throws MeshError as `devices.rename` */
-  rename(name: string, newName: string, { beginChange, by, requester }: Change): Promise<OwnedDevice> {
+  /** See `renameOwnDevice`. */
+  rename(name: string, newName: string, { by, requester }: Change): Promise<OwnedDevice> {
     return this.#changes.run(async () => {
-      const { renameOwnDevice } = await import("./rename.ts");
-      beginChange?.();
+      const { renameOwnDevice } = await import("../migrations/pending-rename.ts");
       const before = this.#placed(this.#running.require(name)[0]);
       this.#demand(requester, { before });
       this.#demand(requester, { after: { ...before, name: newName } });
@@ -444,7 +443,7 @@ export class DeviceEditor {
     admitted: readonly DeviceRecord[] = [],
   ): Promise<void> {
     const others = recordsWith(this.#definitions.records, admitted).filter(({ id }) => id !== record.id);
-    checkWiring(record, others);
+    checkWiring(record, others, this.#components.names);
     if (record.settings.mqtt !== undefined)
       await (await import("./mqtt/index.ts")).checkAddress(this.#componentsWith(admitted), record);
     checkInterlock(this.#components, record, { others, movedFrom });
@@ -467,7 +466,11 @@ export class DeviceEditor {
     );
     const source = movedFrom === undefined ? own : catalog.publishedAt({ name, node: movedFrom });
     const devices = [...catalog.entries().map(({ record }) => record), ...earlier];
-    const surroundings = { devices, former: formerSettings ?? source?.settings };
+    const surroundings = {
+      devices,
+      names: this.#components.names,
+      former: formerSettings ?? source?.settings,
+    };
     // Only the text of a refusal needs to know which pins are free.
     if (pullRefusalOf(device, pullsOf(boardOf(network.self)), surroundings) !== undefined)
       checkOffPull(device, await reservations.header(), surroundings);

@@ -1,4 +1,4 @@
-import { type Actor, type DeviceState } from "@pi-controller/device-model";
+import { type Actor, actorName, type DeviceState } from "@pi-controller/device-model";
 import { RateLimiter, SingleTimer } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type DeviceCatalog } from "../catalog.ts";
@@ -11,12 +11,12 @@ import type { DeviceRecord } from "../records.ts";
 const OPERATED = { burst: 20, perSecond: 1 / 60, maxSenders: MAX_DEVICES_PER_NODE };
 const FAILED = { burst: 5, perSecond: 1 / 600, maxSenders: MAX_DEVICES_PER_NODE };
 
-type Components = Pick<DevicesContext, "clock" | "events" | "network"> & {
+type Components = Pick<DevicesContext, "clock" | "events" | "names" | "network"> & {
   readonly catalog?: Pick<DeviceCatalog, "find">;
 };
 type Emit = (events: Components["events"], node: NodeId) => void;
 
-/** Turns changes of this node's devices into events. */
+/** Turns changes of this node's devices into events, which have the names that the devices had at the time. */
 export class DeviceEvents {
   readonly #components: Components;
   readonly #operated = new RateLimiter(OPERATED);
@@ -33,10 +33,10 @@ export class DeviceEvents {
   }
 
   configured(what: "created" | "updated" | "deleted", { id, name }: DeviceRecord, by: string): void {
-    const { events, network } = this.#components;
+    const { events, names, network } = this.#components;
     if (what === "deleted") this.#failing.delete(id);
     this.flush();
-    events.emit(`devices.device.${what}`, { node: network.self, data: { name, by } });
+    events.emit(`devices.device.${what}`, { node: network.self, data: { name: names.nameOf(name), by } });
   }
 
   renamed({ name }: DeviceRecord, from: string, by: string): void {
@@ -46,11 +46,12 @@ export class DeviceEvents {
   }
 
   stateChanged(
-    { channels: [channel], id, name }: DeviceRecord,
+    { channels: [channel], id, name: device }: DeviceRecord,
     state: DeviceState,
     before: DeviceState,
   ): void {
-    const { clock } = this.#components;
+    const { clock, names } = this.#components;
+    const name = names.nameOf(device);
     const { changedBy, problem = "", status, warning } = state;
     if (status === "failed" && !this.#failing.has(id) && this.#failed.take(id, clock.monotonic()) === 0) {
       this.#failing.add(id);
@@ -85,7 +86,7 @@ export class DeviceEvents {
         : to === describeCover(before);
     if (to === undefined || isSame || this.#isModulating(changedBy)) return;
     if (this.#operated.take(id, clock.monotonic()) > 0) return;
-    const data = { name, to, by: describeActor(changedBy) };
+    const data = { name, to, by: describeActor({ ...changedBy, name: actorName(changedBy, names) }) };
     this.emitSoon((events, node) => events.emit("devices.device.operated", { node, data }));
   }
 
@@ -99,7 +100,7 @@ export class DeviceEvents {
   /** An output has reached its longest time on, and does not trip. */
   timedOut({ id, name, settings }: DeviceRecord): void {
     if (this.#timedOut.take(id, this.#components.clock.monotonic()) > 0) return;
-    const data = { name, seconds: settings.maxOnSeconds ?? 0 };
+    const data = { name: this.#components.names.nameOf(name), seconds: settings.maxOnSeconds ?? 0 };
     this.emitSoon((events, node) => events.emit("devices.device.timed-out", { node, data }));
   }
 

@@ -65,7 +65,7 @@ export interface Controller extends Resumable {
 }
 
 export interface DriverComponents
-  extends Pick<DevicesContext, "clock" | "logger" | "network" | "now">,
+  extends Pick<DevicesContext, "clock" | "logger" | "names" | "network" | "now">,
     Pick<DevicesPorts, "commands" | "machineTime" | "sensors"> {
   readonly saved: Pick<SavedStates, "flushSoon" | "get" | "saveNow" | "saveOutput" | "set" | "setInPassing">;
   readonly snapshots: SnapshotStore;

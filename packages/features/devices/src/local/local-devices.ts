@@ -227,7 +227,10 @@ export class LocalDevices implements Service {
   }
 
   metrics(): MetricFamily[] {
-    return collectDeviceMetrics(this.#active().map((record) => this.#owned(record)));
+    return collectDeviceMetrics(
+      this.#active().map((record) => this.#owned(record)),
+      this.#components.names,
+    );
   }
 
   /** Publishes the readings at once if the node has a counter. Never rejects. */
@@ -241,7 +244,8 @@ export class LocalDevices implements Service {
 
   async operate(name: string, command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const reason = actor.type === "rule" ? undefined : this.#waitReasonOf(name);
-    if (reason !== undefined) throw new MeshError("UNAVAILABLE", `${name} is not ready: ${reason}`);
+    if (reason !== undefined)
+      throw new MeshError("UNAVAILABLE", `${this.#components.names.nameOf(name)} is not ready: ${reason}`);
     return this.#deviceOf(name).operate(command, actor);
   }
 
@@ -259,7 +263,7 @@ export class LocalDevices implements Service {
     const protections = this.outputsOf(name).flatMap((output) => this.#protections.find(output) ?? []);
     if (protections.length === 0)
       throw fieldError(
-        `${name} has no blocks or trips`,
+        `${this.#components.names.nameOf(name)} has no blocks or trips`,
         "name",
         "must be an output, a thermostat or a cover",
       );
@@ -418,7 +422,9 @@ export class LocalDevices implements Service {
   }
 
   #notRunning(name: string): MeshError {
-    return this.#findMissing(name) === undefined ? deviceNotFound(name) : deviceIsMissing(name);
+    return this.#findMissing(name) === undefined
+      ? deviceNotFound(name)
+      : deviceIsMissing(this.#components.names.nameOf(name));
   }
 
   /** @param options.isStored it comes from the file, and so may have a pending change */

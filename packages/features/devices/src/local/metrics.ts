@@ -1,4 +1,9 @@
-import { type DeviceState, shownChannels } from "@pi-controller/device-model";
+import {
+  type DeviceNames,
+  type DeviceState,
+  ORIGINAL_NAMES,
+  shownChannels,
+} from "@pi-controller/device-model";
 import { defineMetrics, family, type MetricFamily, type MetricSample } from "@pi-controller/feature/metrics";
 import { labeledChannels } from "../device-info.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
@@ -31,9 +36,12 @@ export const deviceMetrics = defineMetrics({
 });
 
 /** A failed device has no value, so that Prometheus shows a gap. */
-export function collectDeviceMetrics(devices: readonly OwnedDevice[]): MetricFamily[] {
+export function collectDeviceMetrics(
+  devices: readonly OwnedDevice[],
+  { nameOf }: Pick<DeviceNames, "nameOf"> = ORIGINAL_NAMES,
+): MetricFamily[] {
   const labelsOf = ({ record: { name, settings } }: OwnedDevice) => ({
-    device: name,
+    device: nameOf(name),
     kind: settings.kind,
     room: settings.room ?? "",
   });

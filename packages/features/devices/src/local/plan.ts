@@ -1,6 +1,13 @@
 // Checks a device's settings, and works out its channels and the hardware that it occupies.
 
-import { classesOf, type DeviceKind, hasEvents, LAST_EVENT } from "@pi-controller/device-model";
+import {
+  classesOf,
+  type DeviceKind,
+  type DeviceNames,
+  hasEvents,
+  LAST_EVENT,
+  ORIGINAL_NAMES,
+} from "@pi-controller/device-model";
 import { busResourcesOf } from "@pi-controller/hardware/schemas";
 import { MeshError } from "@pi-controller/schema";
 import {
@@ -117,9 +124,12 @@ function isOnBus(resource: string, bus: string): boolean {
 export function checkWiring(
   plan: DevicePlan,
   others: readonly Omit<DeviceRecord, "id" | "revision">[],
+  { nameOf }: Pick<DeviceNames, "nameOf"> = ORIGINAL_NAMES,
 ): void {
   const allPartsOf = (each: DevicePlan): Part[] => [...partsOf(each), ...scriptPartsOf(each)];
-  const taken = others.flatMap((other) => allPartsOf(other).map((part) => ({ ...part, name: other.name })));
+  const taken = others.flatMap((other) =>
+    allPartsOf(other).map((part) => ({ ...part, name: nameOf(other.name) })),
+  );
   for (const part of allPartsOf(plan)) checkPart(part, taken);
 }
 

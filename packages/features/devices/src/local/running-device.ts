@@ -176,7 +176,7 @@ export class RunningDevice {
               "deleted or rewired",
               `Disconnect its load, and first take it out of the interlock ${settings.interlock}`,
             ];
-      const problem = `${name} did not switch off, so it cannot be ${refused}: ${problemOf(error)}`;
+      const problem = `${this.#components.names.nameOf(name)} did not switch off, so it cannot be ${refused}: ${problemOf(error)}`;
       throw new MeshError("FAILED_PRECONDITION", `${problem}. ${advice}`, {
         manual: "guides/devices#interlocks",
       });
@@ -206,7 +206,11 @@ export class RunningDevice {
     const { clock, snapshots } = this.#components;
     const { id, name, settings } = this.#record;
     if (this.#controller === undefined)
-      throw fieldError(`${name} is a ${settings.kind}`, "name", "it can be read, but not set");
+      throw fieldError(
+        `${this.#components.names.nameOf(name)} is a ${settings.kind}`,
+        "name",
+        "it can be read, but not set",
+      );
     if (command.overSeconds !== undefined && commandsOf(settings)?.canFade !== true)
       throw invalidCommand("overSeconds", "applies only to a dimmer or servo");
     const before = this.#lastCommand;
@@ -228,8 +232,8 @@ export class RunningDevice {
 
   /** See `Driver.acceptReport`. */
   async acceptReport(values: ReportedValues): Promise<DeviceState> {
-    const { name, settings } = this.#record;
-    if (settings.source !== "api") throw deviceTakesNoReports(name);
+    const name = this.#components.names.nameOf(this.#record.name);
+    if (this.#record.settings.source !== "api") throw deviceTakesNoReports(name);
     if (this.#driver?.acceptReport === undefined) throw new MeshError("UNAVAILABLE", `${name} is starting`);
     return this.#driver.acceptReport(values);
   }

@@ -1,9 +1,10 @@
 import type { Actor } from "@pi-controller/device-model";
 import { MeshError } from "@pi-controller/schema";
+import { type DevicesContext } from "../ports.ts";
 import type { DeviceRecord, RuntimeValues } from "../records.ts";
 import type { SavedStates } from "./saved-states.ts";
 
-export interface RuntimeStoreComponents {
+export interface RuntimeStoreComponents extends Pick<DevicesContext, "names"> {
   readonly saved: Pick<SavedStates, "flushSoon" | "get" | "set">;
 }
 
@@ -11,12 +12,14 @@ export const HELD = "its node started from an old copy of its card, so someone m
 
 /** The run-time values of one number, thermostat or cover, and its hold after an old card. */
 export class RuntimeStore {
+  readonly #names: RuntimeStoreComponents["names"];
   readonly #saved: RuntimeStoreComponents["saved"];
   readonly #record: Pick<DeviceRecord, "id" | "name">;
   /** Whether a person has operated it in this run. */
   #wasOperated = false;
 
-  constructor({ saved }: RuntimeStoreComponents, record: DeviceRecord) {
+  constructor({ names, saved }: RuntimeStoreComponents, record: DeviceRecord) {
+    this.#names = names;
     this.#saved = saved;
     this.#record = record;
   }
@@ -43,7 +46,10 @@ export class RuntimeStore {
   accept(runtime: RuntimeValues, actor: Actor): void {
     const { id, name } = this.#record;
     if (actor.type === "rule" && this.isHeld)
-      throw new MeshError("FAILED_PRECONDITION", `${name} cannot be set: ${HELD}`);
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${this.#names.nameOf(name)} cannot be set: ${HELD}`,
+      );
     this.#wasOperated ||= actor.type !== "rule";
     const { isHeld: _isHeld, ...others } = this.#saved.get(id);
     this.#saved.set(id, { ...others, runtime });

@@ -1,19 +1,19 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import type { MeshEvent } from "@pi-controller/schema";
-import { infoOf } from "../device-info.ts";
+import { shownInfoOf } from "../device-info.ts";
 import type { DevicesContext } from "../ports.ts";
 import { devicesCollection } from "../records.ts";
 import { about } from "./subject.ts";
 
 /** The incident for an output that the guard has switched off. Pins emit that event only for the outputs of devices. */
 export function guardTrip(
-  { documents, membership }: Pick<DevicesContext, "documents" | "membership">,
+  { documents, membership, names }: Pick<DevicesContext, "documents" | "membership" | "names">,
   { data, node, type }: Pick<MeshEvent, "data" | "node" | "type">,
 ): Problem | undefined {
   if (type !== "gpio.guard.tripped") return undefined;
   // From the document, because the guard reports before the devices have been loaded.
   const published = documents.own.collection(devicesCollection).all();
-  const neighbours = published.map((record) => infoOf(record, node));
+  const neighbours = published.map((record) => shownInfoOf(record, node, names));
   const name = String(data["name"] ?? data["resource"]);
   const info = neighbours.find((each) => each.name === name) ?? { name, displayName: name };
   const nodeName = membership.nameOf(node);

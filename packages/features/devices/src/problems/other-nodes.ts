@@ -1,5 +1,5 @@
 // The problems of devices that their own nodes cannot report.
-import type { DeviceInfo } from "@pi-controller/device-model";
+import { type DeviceInfo, nameOf } from "@pi-controller/device-model";
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import type { NodeId } from "@pi-controller/schema";
 import type { Namesakes } from "../catalog.ts";
@@ -39,10 +39,10 @@ function duplicateName({ membership }: Components, namesakes: Namesakes): Proble
   return {
     ...about({ info, neighbours: [], nodeName: membership.nameOf(info.node) }, "exists more than once"),
     key: `duplicate ${info.name}`,
-    title: `Several nodes have a device named ${info.name}`,
+    title: `Several nodes have a device named ${nameOf(info)}`,
     text: `They are ${nodeNames.join(" and ")}.`,
     remedy: isOneDevice
-      ? `Its move is not finished. Name the node that it belongs on: pictl devices update ${info.name} --node NODE`
+      ? `Its move is not finished. Name the node that it belongs on: pictl devices update ${nameOf(info)} --node NODE`
       : "Delete all but one of these devices.",
   };
 }

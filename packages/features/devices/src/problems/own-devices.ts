@@ -7,7 +7,7 @@ import {
 import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { MINUTE_MS } from "@pi-controller/schema";
 import type { BlockTable } from "../demands.ts";
-import { infoOf } from "../device-info.ts";
+import { shownInfoOf } from "../device-info.ts";
 import { bootWarningOf, type HeaderPulls, needsOffPull, pinsPulledOn } from "../kinds/boot.ts";
 import { pullsOf } from "../kinds/boot-check.ts";
 import { failsSafe } from "../kinds/unattended.ts";
@@ -23,7 +23,7 @@ import { about, type Subject, withThermostats } from "./subject.ts";
 const SETTLES_MS = 5 * MINUTE_MS;
 
 interface Components
-  extends Pick<DevicesContext, "boardOf" | "clock" | "membership" | "network">,
+  extends Pick<DevicesContext, "boardOf" | "clock" | "membership" | "names" | "network">,
     Pick<DevicesPorts, "alarms"> {
   readonly blocks: Pick<BlockTable, "byRule">;
   readonly devices: Pick<DeviceDirectory, "stateOf">;
@@ -52,9 +52,9 @@ export class OwnDeviceProblems {
   }
 
   findings(records: readonly DeviceRecord[]): Finding[] {
-    const { boardOf, devices, membership, network } = this.#components;
+    const { boardOf, devices, membership, names, network } = this.#components;
     const nodeName = membership.nameOf(network.self);
-    const neighbours = records.map((record) => infoOf(record, network.self));
+    const neighbours = records.map((record) => shownInfoOf(record, network.self, names));
     const subjectOf = (info: DeviceInfo) => ({
       info,
       neighbours,
@@ -66,7 +66,7 @@ export class OwnDeviceProblems {
     return [
       ...subjects.flatMap((subject) => this.#judge(subject)),
       ...records.flatMap((record) => {
-        const subject = subjectOf(infoOf(record, network.self));
+        const subject = subjectOf(shownInfoOf(record, network.self, names));
         return [...pulledOn(subject, record, header), ...withoutTimer(subject, record)];
       }),
       ...stoppedOutputs(subjects),

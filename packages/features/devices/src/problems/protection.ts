@@ -1,5 +1,5 @@
 // Trips, lifted blocks, and blocks that apply only because they cannot be checked. A block that does its job is no problem.
-import { activeBlocks, type DeviceState } from "@pi-controller/device-model";
+import { activeBlocks, type DeviceState, nameOf } from "@pi-controller/device-model";
 import { UNCHECKED_GRACE_MS } from "@pi-controller/device-model/input";
 import type { Finding, Problem } from "@pi-controller/feature/problems";
 import { isOutput } from "../contract/index.ts";
@@ -48,7 +48,7 @@ function tripOf(subject: Subject): Finding {
     key,
     severity: "critical",
     text: `It was ${trip.text}.`,
-    remedy: `${effect} until you reset it on its page, or with: pictl devices reset ${name}`,
+    remedy: `${effect} until you reset it on its page, or with: pictl devices reset ${nameOf(subject.info)}`,
     manual: "guides/protections#trips",
     sinceMs: Date.parse(trip.since),
     alert: { topic: "stops", isImmediate: true },

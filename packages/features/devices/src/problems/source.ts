@@ -2,6 +2,8 @@ import type { DeviceDirectory } from "@pi-controller/device-model";
 import type { Finding, Problem, ProblemSource } from "@pi-controller/feature/problems";
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { Unsubscribe } from "@pi-controller/runtime";
+import type { DeviceCatalog } from "../catalog.ts";
+import type { ChangesLoader } from "../changes/loader.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
 import { manifest } from "../manifest.ts";
 import type { DevicesContext } from "../ports.ts";
@@ -27,8 +29,10 @@ export interface Startup {
 }
 
 interface Components
-  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "membership" | "network">,
+  extends Pick<DevicesContext, "clock" | "documents" | "logger" | "membership" | "names" | "network">,
     UnfinishedComponents {
+  readonly catalog: Pick<DeviceCatalog, "all">;
+  readonly changes: Pick<ChangesLoader, "loaded">;
   readonly directory: Pick<DeviceDirectory, "watchLocal">;
   readonly local: () => Pick<LocalDevices, "findings"> | undefined;
   readonly startup: () => Startup;
@@ -38,15 +42,18 @@ interface Components
 export function deviceProblems(components: Components): ProblemSource {
   const { catalog, changes, directory, local, membership, network } = components;
   return {
-    current: () => local()?.findings() ?? withoutDevices(components),
+    current: () => [
+      ...(local()?.findings() ?? withoutDevices(components)),
+      ...(changes.loaded?.lostLabels() ?? []),
+    ],
     async onRequest() {
       const all = [...catalog.all().values()];
       const devices = all.flat();
       const problems = changes.loaded?.problems() ?? [];
       if (devices.some(({ node }) => node !== network.self))
         problems.push(...(await import("./other-nodes.ts")).meshWideProblems(components, all));
-      if (devices.some(({ record }) => record.formerName !== undefined || membership.all().length > 1))
-        problems.push(...(await (await import("./unfinished.ts")).unfinishedProblems(components, all)));
+      if (devices.length > 0 && membership.all().length > 1)
+        problems.push(...(await import("./unfinished.ts")).unfinishedMoves(components, all));
       return problems;
     },
     incidentOf: (event) => guardTrip(components, event),

@@ -1,4 +1,4 @@
-import { type DeviceInfo, type DeviceState, regulatedBy, titleOf } from "@pi-controller/device-model";
+import { type DeviceInfo, type DeviceState, nameOf, regulatedBy, titleOf } from "@pi-controller/device-model";
 import type { Problem } from "@pi-controller/feature/problems";
 
 /** A device whose problems are being worked out. */
@@ -11,7 +11,7 @@ export interface Subject {
 }
 
 type Named = Pick<Subject, "neighbours" | "nodeName"> & {
-  readonly info: Pick<DeviceInfo, "displayName" | "name">;
+  readonly info: Pick<DeviceInfo, "displayName" | "name" | "renamedTo">;
 };
 
 /**
@@ -28,7 +28,7 @@ export function about(
   return {
     severity: "warning",
     title: `${info.displayName} on ${nodeName} ${claim}`,
-    page: `devices/${info.name}`,
+    page: `devices/${nameOf(info)}`,
     right: { verb: "get", resource: "devices", name: info.name },
     family: {
       devices: withThermostats({ info, neighbours }),

@@ -25,7 +25,6 @@ import "../api/cancel.ts";
 import "../api/devices-api.ts";
 import "../api/move.ts";
 import "../api/pending.ts";
-import "../api/rename.ts";
 import "../changes/device-changes.ts";
 import "../kinds/formula.ts";
 import "../kinds/script.ts";
@@ -33,7 +32,6 @@ import "../local/local-devices.ts";
 import "../local/script/input.ts";
 import "../local/script/output.ts";
 import "../local/press-detector.ts";
-import "../local/rename.ts";
 import "../local/sources/formula-source.ts";
 import "../local/thermostat/pid.ts";
 import "../local/thermostat/proportional-law.ts";
@@ -230,7 +228,7 @@ export class DeviceMesh {
     await this.run();
   }
 
-  #stateOf(context: DevicesContext): DevicesContext["state"] {
+  #stateOf(context: Omit<DevicesContext, "names">): DevicesContext["state"] {
     const machine = this.machine(context.network.self);
     return memoryState(
       manifest,

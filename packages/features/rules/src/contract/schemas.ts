@@ -4,6 +4,7 @@ import {
   deviceNameSchema,
   formulaSchema,
   pressSchema,
+  textWithFormulasSchema,
 } from "@pi-controller/device-model";
 import {
   displayNameSchema,
@@ -112,8 +113,8 @@ const blockEntrySchema = z.strictObject({
 export type BlockEntry = z.infer<typeof blockEntrySchema>;
 
 const alertSchema = z.strictObject({
-  title: z.string().trim().min(1).max(120).describe("The alert's title"),
-  text: z.string().max(500).optional().describe("The alert's text; {freezer} stands for a value"),
+  title: textWithFormulasSchema.trim().min(1).max(120).describe("The alert's title"),
+  text: textWithFormulasSchema.max(500).optional().describe("The alert's text; {freezer} stands for a value"),
   severity: z.enum(["info", "warning", "critical"]).default("warning").describe("How urgent it is"),
 });
 export type RuleAlert = z.infer<typeof alertSchema>;

@@ -1,4 +1,4 @@
-import { type Actor, type DeviceCommand, mayMove, type Onset } from "@pi-controller/device-model";
+import { type Actor, type DeviceCommand, mapFormula, mayMove, type Onset } from "@pi-controller/device-model";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { alertPage } from "../alert-page.ts";
@@ -110,7 +110,8 @@ export class ActionRunner {
     } catch (error) {
       this.#components.onCommand(device, undefined);
       const problem = refusalReason(this.#components, device, command.waitsFor);
-      if (problem === undefined) this.#fail(failureText(`set ${device}`, error));
+      if (problem === undefined)
+        this.#fail(failureText(`set ${this.#components.devices.nameOf(device)}`, error));
       else if (!isOff(given.value)) this.#noteRefusal(device, command, problem);
       return false;
     }
@@ -137,8 +138,10 @@ export class ActionRunner {
     const forSeconds = action.forSeconds === undefined ? undefined : this.secondsOf(action.forSeconds);
     if (value === undefined || (action.forSeconds !== undefined && forSeconds === undefined)) {
       const problem =
-        value === undefined ? `the value of ${given} is unknown` : noDuration(`${action.forSeconds}`);
-      this.#fail(`Could not set ${device}: ${problem}`);
+        value === undefined
+          ? `the value of ${mapFormula(String(given), this.#components.devices.nameOf)} is unknown`
+          : noDuration(`${action.forSeconds}`);
+      this.#fail(`Could not set ${this.#components.devices.nameOf(device)}: ${problem}`);
       return undefined;
     }
     // A fade of unknown length is left out, because the value may be an "off".
@@ -169,7 +172,10 @@ export class ActionRunner {
         : value !== "stop" && !mayMove(cover, onset);
     if (!isSurprise) return true;
     const verb = cover === undefined ? "pulse" : "move";
-    onOutcome("skipped", `It did not ${verb} ${device}, because it did not see its trigger happen`);
+    onOutcome(
+      "skipped",
+      `It did not ${verb} ${this.#components.devices.nameOf(device)}, because it did not see its trigger happen`,
+    );
     return false;
   }
 

@@ -52,6 +52,7 @@ export class Blocker {
   #sawFalse = false;
   #onsetMs: number | undefined;
   #isBridging = false;
+  #declared: RuleBlock | undefined;
 
   constructor(components: BlockerComponents, spec: RuleSpec, condition: ConditionTracker) {
     this.#components = components;
@@ -88,7 +89,11 @@ export class Blocker {
     for (const { device } of blocksOf(this.#spec)) {
       const { protection } = this.#components.devices.stateOf(device);
       const lifted = protection?.blocks.find(({ rule }) => rule === name)?.lifted;
-      if (lifted !== undefined) return `The block of ${device} is lifted by ${lifted.by}`.slice(0, 300);
+      if (lifted !== undefined)
+        return `The block of ${this.#components.devices.nameOf(device)} is lifted by ${lifted.by}`.slice(
+          0,
+          300,
+        );
     }
     if (this.#ending.isSet) return "The condition has ended; the block ends after a delay";
     if (this.#state === "holds") return undefined;
@@ -152,8 +157,20 @@ export class Blocker {
     const before = this.#state;
     this.#state = state;
     if (state !== before) this.#onsetMs = this.#sawFalse ? this.#components.clock.monotonic() : undefined;
-    this.#components.devices.blocks.set(this.#spec.name, this.#block());
+    this.#declare(this.#block());
     if (state === "holds" || state === "clear") this.#noteBlocking(state === "holds");
+  }
+
+  #declare(block: RuleBlock | undefined): void {
+    this.#declared = block;
+    this.#components.devices.blocks.set(this.#spec.name, block);
+  }
+
+  /** A device in its condition may have a new name. Nothing but the text changes. */
+  reword(): void {
+    const text = this.#declared && this.#block()?.text;
+    if (this.#declared !== undefined && text !== undefined && text !== this.#declared.text)
+      this.#declare({ ...this.#declared, text });
   }
 
   #noteBlocking(isBlocking: boolean): void {

@@ -336,7 +336,9 @@ export class DurableSequence {
     const isKeptOff =
       wasSetByOthers(this.#components, device, due.atMs) &&
       isStillPaused({ device, value: "off" }, devices.stateOf(device));
-    return isKeptOff ? `Its node restarted, and a later command has switched ${device} off` : undefined;
+    return isKeptOff
+      ? `Its node restarted, and a later command has switched ${devices.nameOf(device)} off`
+      : undefined;
   }
 
   #paused(): Paused[] {

@@ -60,10 +60,11 @@ export function outputProblem(
   output: string,
 ): string | undefined {
   const { problem = "no reason given", protection, reason, status } = devices.stateOf(output);
-  if (status === "stopped") return `${output} is blocked by an emergency stop`;
-  if (reason?.source === "old-card") return `${output} is held off: ${reason.text}`;
-  if (protection?.trip !== undefined) return `${output} needs a reset: it was ${protection.trip.text}`;
-  return status === "failed" ? `${output} has failed: ${problem}` : undefined;
+  const name = devices.nameOf(output);
+  if (status === "stopped") return `${name} is blocked by an emergency stop`;
+  if (reason?.source === "old-card") return `${name} is held off: ${reason.text}`;
+  if (protection?.trip !== undefined) return `${name} needs a reset: it was ${protection.trip.text}`;
+  return status === "failed" ? `${name} has failed: ${problem}` : undefined;
 }
 
 /**
@@ -78,5 +79,7 @@ export function refusalReason(
 ): string | undefined {
   const blocks = activeBlocks(components.devices.stateOf(output).protection);
   const block = blocks.find(({ rule }) => !waitsFor.includes(rule)) ?? blocks[0];
-  return outputProblem(components, output) ?? (block && `${output} is ${block.text}`);
+  return (
+    outputProblem(components, output) ?? (block && `${components.devices.nameOf(output)} is ${block.text}`)
+  );
 }

@@ -348,7 +348,7 @@ export class SequenceRule implements RunningRule {
       const end = Deadline.in(clock, seconds * 1_000);
       if (end.atMs > (run.dueMs?.atMs ?? -Infinity)) run.dueMs = end;
       if (!this.#outputs.includes(action.device) && devices.stateOf(action.device).status === "unknown")
-        this.#warning = `Could not set ${action.device}: its node is out of reach`;
+        this.#warning = `Could not set ${devices.nameOf(action.device)}: its node is out of reach`;
     }
     this.#report();
     const { onset } = run;

@@ -62,6 +62,9 @@ export class StandingRule implements RunningRule {
   start(past: Past): void {
     const { offDelay, wasClear, wasFalse } = past.state;
     const standing = past.carriesOn ? past.state.standing : undefined;
+    const blocker = this.#blocker;
+    if (blocker !== undefined)
+      this.#subscriptions.add(this.#components.devices.observe(() => blocker.reword()));
     if (wasFalse === true) this.#covers.catchUp();
     if (wasClear === true && past.hasKept(blocksOf(this.#spec).map(({ device }) => device)))
       this.#blocker?.bridgeRestart();
@@ -151,7 +154,10 @@ export class StandingRule implements RunningRule {
         reason !== undefined &&
         (["block", "trip", "time-limit"].includes(reason.source) || reason.overruled !== undefined)
       )
-        return `The condition holds, but ${device} does not follow: ${reason.text}`.slice(0, 300);
+        return `The condition holds, but ${this.#components.devices.nameOf(device)} does not follow: ${reason.text}`.slice(
+          0,
+          300,
+        );
     }
     return "The condition holds";
   }

@@ -76,7 +76,7 @@ export class Thermostat implements RunningRule {
       return sensorProblem === undefined ? "Waiting for the first reading" : undefined;
     const doing = `${isActive ? (mode === "heat" ? "Heating" : "Cooling") : "Idle"} at ${readingText}`;
     if (source === "shortest-time") return `${doing}; ${reason} ends in ${left}`;
-    if (source === "interlock") return `${doing}; ${output} is held off: ${reason}`;
+    if (source === "interlock") return `${doing}; ${devices.nameOf(output)} is held off: ${reason}`;
     if (target === this.#spec.target) return doing;
     return `${doing}; its target is now ${describeQuantity(target, channelOf(devices.get(sensor), channel, "thermostat"))}`;
   }

@@ -221,7 +221,10 @@ export class TriggeredRule implements RunningRule {
     for (const { device, value } of this.#stateActions) {
       const { reason, values } = this.#components.devices.stateOf(device);
       if (!isOff(value) && reason !== undefined && Object.values(values)[0] === 0 && !this.#isCover(device))
-        return `The condition is met, but ${device} is off: ${reason.text}`.slice(0, 300);
+        return `The condition is met, but ${this.#components.devices.nameOf(device)} is off: ${reason.text}`.slice(
+          0,
+          300,
+        );
     }
     return undefined;
   }

@@ -10,7 +10,7 @@ import { type AlarmRecord, alarmKey, alarmsCollection, rulesCollection } from ".
 type Kind = AlarmRecord["kind"];
 type Components = Pick<
   RulesComponents,
-  "alerts" | "clock" | "documents" | "events" | "logger" | "nodes" | "now" | "random"
+  "alerts" | "clock" | "devices" | "documents" | "events" | "logger" | "nodes" | "now" | "random"
 >;
 
 const KINDS: readonly Kind[] = ["alarm", "unknown"];
@@ -166,7 +166,12 @@ export class RuleAlarms {
         text,
         remindEverySeconds,
       };
-      this.#send(() => this.#components.alerts.raise({ ...alarm, page: alertPage(rule, devices) }));
+      this.#send(() =>
+        this.#components.alerts.raise({
+          ...alarm,
+          page: alertPage(rule, devices?.map(this.#components.devices.nameOf)),
+        }),
+      );
       this.#offerTimer.ensure(OFFER_EVERY_MS);
     }
   }

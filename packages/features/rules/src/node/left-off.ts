@@ -24,7 +24,8 @@ export class LeftOffNotice {
     const { leftOff } = this.#record;
     if (leftOff === undefined) return undefined;
     const states = leftOff.paused.map(
-      ({ device, value }) => `${device} ${value === "off" ? "off" : `at ${value}`}`,
+      ({ device, value }) =>
+        `${this.#components.devices.nameOf(device)} ${value === "off" ? "off" : `at ${value}`}`,
     );
     return `It left ${describeList(states)}. ${leftOff.cause}`;
   }

@@ -280,7 +280,11 @@ export class LocalRule {
     // The loop guard has set the outputs as `onStale` says.
     if (this.record.suspension !== undefined) return undefined;
     if (changedInput === undefined) return { type: "suspended" };
-    return { type: "fallback", value, problem: `${changedInput} was changed` };
+    return {
+      type: "fallback",
+      value,
+      problem: `${this.#components.devices.nameOf(changedInput)} was changed`,
+    };
   }
 
   #changedDevice(): ReturnType<typeof changedDevice> {
@@ -297,7 +301,7 @@ export class LocalRule {
       ({ field }) => field === "thermostat.target" || field === "thermostat.hysteresis",
     );
     const outOfRange = unreachable && { name: watchedBy(spec)[0] ?? "", problem: unreachable.message };
-    return changedDevice(meanings, current) ?? outOfRange;
+    return changedDevice(meanings, current, this.#components.devices) ?? outOfRange;
   }
 
   #blockUnchecked(state: "starting" | "unknown", why: string): void {

@@ -1,4 +1,4 @@
-import type { DeviceInfo } from "@pi-controller/device-model";
+import { type DeviceInfo, ORIGINAL_NAMES } from "@pi-controller/device-model";
 import { expect, it } from "vitest";
 import { keep, specNamed } from "../testing/sample-rules.ts";
 import { changedDevice, type Meanings, meaningsOf } from "./meanings.ts";
@@ -24,5 +24,5 @@ it.each([
   ["dewPoint(weather)", { temperature: "°F" }],
   ["today(weather)", { rain: "in" }],
 ])("a rule with %s notices the new unit %j", (formula, units) => {
-  expect(changedDevice(meaningsWith(formula), meaningsWith(formula, units))?.name).toBe("weather");
+  expect(changedDevice(meaningsWith(formula), meaningsWith(formula, units), ORIGINAL_NAMES)?.name).toBe("weather");
 });

@@ -54,13 +54,17 @@ function conditionMeaningsOf(
 export function changedDevice(
   saved: Meanings,
   current: Meanings,
+  { nameOf }: Pick<DeviceDirectory, "nameOf">,
 ): { readonly name: string; readonly problem: string } | undefined {
   const key = Object.keys(current).find(
     (each) => Object.hasOwn(saved, each) && saved[each] !== current[each],
   );
   if (key === undefined) return undefined;
   const [name = key] = key.split("/");
-  return { name, problem: `${name} was ${saved[key]} when the rule was saved, and is now ${current[key]}` };
+  return {
+    name,
+    problem: `${nameOf(name)} was ${saved[key]} when the rule was saved, and is now ${current[key]}`,
+  };
 }
 
 function kindOf({ isNode, kind, momentary }: DeviceInfo): string {

@@ -33,7 +33,7 @@ export function forFamily(devices: Pick<DeviceDirectory, "list">, spec: RuleSpec
 }
 
 /** Leaves out the alarm's text, which quotes readings that not every reader may see. */
-export function raisedAlarm(directory: Pick<DeviceDirectory, "get">, alarm: AlarmRecord): Problem {
+export function raisedAlarm(directory: Pick<DeviceDirectory, "get" | "nameOf">, alarm: AlarmRecord): Problem {
   const { rule, severity, since, title } = alarm;
   // A virtual device, such as "holiday", is rarely what the alarm is about.
   const real = alarm.devices.filter((name) => directory.get(name)?.virtual !== true);
@@ -43,7 +43,7 @@ export function raisedAlarm(directory: Pick<DeviceDirectory, "get">, alarm: Alar
     title,
     text: `The rule ${rule} has raised this alarm.`,
     remedy: "Check what has caused it. The alarm ends when its condition does.",
-    page: alertPage(rule, real.slice(0, 1)),
+    page: alertPage(rule, real.slice(0, 1).map(directory.nameOf)),
     right: { verb: "get", resource: "rules", name: rule },
     family: { devices: [...new Set([...real, ...alarm.devices])], title },
     sinceMs: Date.parse(since),

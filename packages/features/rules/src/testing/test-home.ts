@@ -89,6 +89,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   readonly devices: DeviceDirectory = {
     list: () => this.infos,
     get: (name) => this.infos.find((info) => info.name === name),
+    nameOf: (id) => id,
     heatingRefusalOf: async () => undefined,
     observe: (listener) => this.#definitions.on(listener),
     stateOf: (name) => this.#states.get(name) ?? { status: "unknown", values: {} },

@@ -1,4 +1,4 @@
-import { deviceNameSchema, tileLabelsSchema } from "@pi-controller/device-model";
+import { channelReferenceSchema, deviceNameSchema, tileLabelsSchema } from "@pi-controller/device-model";
 import { procedure } from "@pi-controller/procedures/contract";
 import { defineResource } from "@pi-controller/procedures/resource";
 import { displayNameSchema, dnsLabelSchema, nodeIdSchema, userNameSchema } from "@pi-controller/schema";
@@ -10,19 +10,13 @@ export const MAX_ITEMS = 64;
 export const MAX_CHART_LINES = 6;
 
 const name = dnsLabelSchema.describe("The view's name, such as hall");
-const lineSchema = z
-  .string()
-  .regex(
-    /^[a-z0-9][a-z0-9-]{0,62}(\.[a-z][a-z0-9_]{0,31})?$/,
-    "must be a device such as cellar, or a channel such as cellar.humidity",
-  );
 
 const itemFieldsSchema = z.strictObject({
   device: deviceNameSchema.optional().describe("Show this device's tile"),
   readOnly: z.boolean().optional().describe("Show the tile without controls"),
   ...tileLabelsSchema.shape,
   chart: z
-    .array(lineSchema)
+    .array(channelReferenceSchema)
     .min(1)
     .max(MAX_CHART_LINES)
     .optional()

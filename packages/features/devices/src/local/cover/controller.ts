@@ -58,7 +58,7 @@ interface PartComponents {
 
 export interface CoverComponents
   extends RuntimeStoreComponents,
-    Pick<DriverComponents, "clock" | "logger" | "now" | "report" | "shutdown"> {
+    Pick<DriverComponents, "clock" | "logger" | "names" | "now" | "report" | "shutdown"> {
   readonly demands: Pick<Demands, "follow">;
   readonly handOver: HandOver;
   readonly protections: Pick<Protections, "of">;
@@ -233,8 +233,8 @@ export class CoverController implements Controller {
 
   #createDrive(): Drive {
     const { id, name, settings } = this.#record;
-    const { clock, now, shutdown } = this.#components;
-    const components = { clock, name, shutdown, onChange: () => this.#report() };
+    const { clock, names, now, shutdown } = this.#components;
+    const components = { clock, name: () => names.nameOf(name), shutdown, onChange: () => this.#report() };
     const { basis, value } = this.#store.values;
     return isShutter(settings)
       ? new Shutter(components, basis === wiringOf(this.#record) ? value : undefined)
@@ -276,7 +276,8 @@ export class CoverController implements Controller {
 
   #demandUnlocked(order: Order): void {
     const { lockout } = this.#protection;
-    if (lockout !== undefined && order !== allowedOrder(lockout)) throw refusalOf(this.#record.name, lockout);
+    if (lockout !== undefined && order !== allowedOrder(lockout))
+      throw refusalOf(this.#components.names.nameOf(this.#record.name), lockout);
   }
 
   /** Moves the cover to where a block holds it, or to a standing rule's position once the block has ended. */
@@ -336,7 +337,11 @@ export class CoverController implements Controller {
     const { problem = "it is starting", status } = this.#isReady ? this.#health() : UNKNOWN;
     if (status === "stopped")
       throw new MeshError("FAILED_PRECONDITION", problem, { reason: "EMERGENCY_STOP" });
-    if (status !== "ok") throw new MeshError("UNAVAILABLE", `${this.#record.name} is not ready: ${problem}`);
+    if (status !== "ok")
+      throw new MeshError(
+        "UNAVAILABLE",
+        `${this.#components.names.nameOf(this.#record.name)} is not ready: ${problem}`,
+      );
   }
 
   #onDemand(rule: string, demand: Demand | undefined): void {

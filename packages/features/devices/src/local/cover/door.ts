@@ -17,7 +17,7 @@ import {
 
 interface Components {
   readonly clock: Clock;
-  readonly name: string;
+  readonly name: () => string;
   readonly now: () => number;
   readonly store: Pick<DoorStore, "read" | "write">;
   /** Aborted when the peer begins to stop. */
@@ -82,7 +82,10 @@ export class Door implements Drive {
     const { motion, position, target = position } = this.status;
     if (order === target) return;
     if (motion !== "stopped")
-      throw new MeshError("FAILED_PRECONDITION", `${name} is still ${motion}. Try again when it has stopped`);
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${name()} is still ${motion}. Try again when it has stopped`,
+      );
     this.#cause = cause;
     this.#setMotion(position === CLOSED ? "opening" : "closing");
     try {

@@ -7,7 +7,7 @@ import type { DeviceSettings } from "../../contract/index.ts";
 import { invalid } from "../../kinds/kind.ts";
 import { hasRestartPolicy } from "../../kinds/unattended.ts";
 import { topicsOf, typicalCommandsOf } from "../../mqtt/dialects/index.ts";
-import type { DevicesPorts } from "../../ports.ts";
+import { type DevicesContext, type DevicesPorts } from "../../ports.ts";
 import type { DeviceRecord } from "../../records.ts";
 import { namesAtBridge } from "./bridge-names.ts";
 import { MqttButton } from "./button.ts";
@@ -53,14 +53,19 @@ export async function connect(
 
 /** @throws MeshError INVALID_ARGUMENT for one of the mesh's own topics; ALREADY_EXISTS if another device operates the same output */
 export async function checkAddress(
-  { broker, catalog }: Pick<DevicesPorts, "broker"> & { readonly catalog: Pick<DeviceCatalog, "all"> },
+  {
+    broker,
+    catalog,
+    names,
+  }: Pick<DevicesPorts, "broker"> &
+    Pick<DevicesContext, "names"> & { readonly catalog: Pick<DeviceCatalog, "all"> },
   { name, settings }: DeviceRecord,
 ): Promise<void> {
   const refusal = (await broker?.("devices"))?.refusalOf(topicsOf(settings));
   if (refusal !== undefined) throw invalid("mqtt", refusal);
   const other = deviceAt(catalog, settings, name);
   if (other === undefined) return;
-  const message = `${typicalCommandsOf(settings)[0]?.[0]} is used by the device ${other.name}`;
+  const message = `${typicalCommandsOf(settings)[0]?.[0]} is used by the device ${names.nameOf(other.name)}`;
   throw new MeshError("ALREADY_EXISTS", message, { fields: [{ field: "mqtt", message }] });
 }
 

@@ -1,4 +1,4 @@
-import type { Actor, DeviceCommand } from "@pi-controller/device-model";
+import { type Actor, type DeviceCommand, type DeviceNames } from "@pi-controller/device-model";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { DeviceRecord } from "../../records.ts";
@@ -17,6 +17,7 @@ const MAX_ANSWER_DELAY_MS = 3_000;
 interface Components {
   readonly clock: Clock;
   readonly record: () => DeviceRecord;
+  readonly names: Pick<DeviceNames, "nameOf">;
   readonly facts: () => Facts;
   readonly intent: Intent;
   readonly passes: Pick<Passes, "nextEnd" | "request">;
@@ -48,7 +49,7 @@ export class Admission {
       this.#components.intent.defer(value, actor);
       this.#components.passes.request();
     }
-    throw refusalOf(this.#components.record().name, lockout);
+    throw refusalOf(this.#name, lockout);
   }
 
   /** Includes a command that has not reached the pin, so that two toggles in a row cancel out. */
@@ -70,7 +71,7 @@ export class Admission {
       this.demandUnlocked({ value: command.value }, actor, false);
     const stuck = this.#components.facts().interlock?.energized;
     if (isOn(command) && !command.isApplied && stuck?.isStuck === true) {
-      const message = `${this.#components.record().name} stays off: it is interlocked with ${stuck.name}, which did not switch off`;
+      const message = `${this.#name} stays off: it is interlocked with ${this.#components.names.nameOf(stuck.name)}, which did not switch off`;
       throw new MeshError("FAILED_PRECONDITION", message, {
         manual: "guides/devices#interlocks",
         reason: "OUTPUT_INTERLOCKED",
@@ -78,11 +79,16 @@ export class Admission {
     }
   }
 
+  get #name(): string {
+    const { names, record } = this.#components;
+    return names.nameOf(record().name);
+  }
+
   demandWritable(value: number): void {
     const { outage, held } = this.#components.pin;
     if (held === undefined) {
       const problem = outage?.error.message ?? "it is starting";
-      throw new MeshError("UNAVAILABLE", `${this.#components.record().name} is not ready: ${problem}`);
+      throw new MeshError("UNAVAILABLE", `${this.#name} is not ready: ${problem}`);
     }
     if (outage !== undefined && !this.#passesStop(value)) throw outage.error;
   }

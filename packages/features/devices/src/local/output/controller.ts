@@ -75,6 +75,7 @@ export class OutputController implements Controller {
   #record: DeviceRecord;
   #interlock: InterlockedOutput | undefined;
   #unfollow: Unsubscribe | undefined;
+  #unobserveNames: Unsubscribe | undefined;
   #state: DeviceState = UNKNOWN;
   /** Whether it is stopped because the peer has stalled. */
   #hasStalled = false;
@@ -112,7 +113,7 @@ export class OutputController implements Controller {
 
   /** Takes the device's settings, and from then on the commands and demands of rules. Call it while no driver runs. */
   configure(record: DeviceRecord, start: OutputStart): void {
-    const { clock, demands } = this.#components;
+    const { clock, demands, names } = this.#components;
     this.#leaveInterlock();
     this.#record = record;
     // A restart, move or rename counts as a state change. That needs no stored time, and is correct when the clock starts in 1970.
@@ -133,6 +134,8 @@ export class OutputController implements Controller {
       this.#intent.setDemand(rule, demand);
       this.#passes.request();
     });
+    // Its reason may name a thermostat or another output. The pass finds nothing to write.
+    this.#unobserveNames ??= names.observe(() => this.#passes.request());
   }
 
   /** Controls a reserved pin from the driver's start until its stop, which leaves the pin as it is. */
@@ -185,6 +188,7 @@ export class OutputController implements Controller {
   /** For a device that is deleted, or is no longer this kind of output. Call it after its pin was released. */
   close(): void {
     this.#unfollow?.();
+    this.#unobserveNames?.();
     this.#leaveInterlock();
   }
 
@@ -203,7 +207,7 @@ export class OutputController implements Controller {
       if (target === 0) return this.#state;
       throw new MeshError(
         "FAILED_PRECONDITION",
-        `${this.#record.name} stays off: ${this.#hold.decision()?.text}`,
+        `${this.#components.names.nameOf(this.#record.name)} stays off: ${this.#hold.decision()?.text}`,
       );
     }
     if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.outage !== undefined)) {
@@ -456,6 +460,7 @@ export class OutputController implements Controller {
     const { outage, position, switchedMs } = this.#pin;
     const { commands, standing, thermostat } = this.#intent;
     return {
+      names: this.#components.names,
       nowMs,
       position,
       switchedMs,

@@ -1,6 +1,14 @@
 // The value of an output, as a pure function of the current conditions. Times are on the process's monotonic clock.
 
-import type { Actor, DeviceCommand, ReasonSource, ThermostatDemand } from "@pi-controller/device-model";
+import {
+  type Actor,
+  actorName,
+  type DeviceCommand,
+  type DeviceNames,
+  ORIGINAL_NAMES,
+  type ReasonSource,
+  type ThermostatDemand,
+} from "@pi-controller/device-model";
 import { describeActor } from "../../contract/index.ts";
 import type { Lockout } from "../protection/lockout.ts";
 import { isOn, type OutputValue } from "../signals.ts";
@@ -76,6 +84,8 @@ export interface InterlockFacts {
 }
 
 export interface Facts {
+  /** For the texts of reasons. */
+  readonly names?: Pick<DeviceNames, "nameOf">;
   readonly nowMs: number;
   readonly position: Position;
   /** When it last went on or off. */
@@ -242,20 +252,28 @@ function byTimeLimit(facts: Facts): Decision | undefined {
   return { value: 0, by: { type: "timer" }, source: "time-limit", text, endsCommands: true };
 }
 
-function byInterlock({ command, interlock, nowMs, position }: Facts, wish: Decision): Decision | undefined {
+function byInterlock(
+  { command, interlock, names = ORIGINAL_NAMES, nowMs, position }: Facts,
+  wish: Decision,
+): Decision | undefined {
   if (interlock === undefined || !isOn(wish)) return undefined;
   const { commanded, deadUntilMs, energized } = interlock;
   const held = { value: 0, by: wish.by, source: "interlock", overruled: asOverruled(wish) } as const;
   if (commanded !== undefined && command === undefined)
-    return { ...held, by: commanded.by, text: `interlocked with ${commanded.name}, which is on` };
+    return {
+      ...held,
+      by: commanded.by,
+      text: `interlocked with ${names.nameOf(commanded.name)}, which is on`,
+    };
   if (isOn(position)) return undefined;
   if (energized?.isStuck === true)
     return {
       ...held,
-      text: `interlocked with ${energized.name}, which did not switch off`,
+      text: `interlocked with ${names.nameOf(energized.name)}, which did not switch off`,
       endsCommands: true,
     };
-  if (energized !== undefined) return { ...held, text: `interlocked with ${energized.name}, which is on` };
+  if (energized !== undefined)
+    return { ...held, text: `interlocked with ${names.nameOf(energized.name)}, which is on` };
   return deadUntilMs > nowMs
     ? { ...held, text: "its interlock's dead time", untilMs: deadUntilMs }
     : undefined;
@@ -339,11 +357,11 @@ export function actorOf({ device, rule }: Thermostat): Actor {
     : { type: "rule", name: device, isThermostat: true };
 }
 
-function wishOf(thermostat: Thermostat, { maxValue, position }: Facts): Decision {
+function wishOf(thermostat: Thermostat, { maxValue, names, position }: Facts): Decision {
   const { level = maxValue, problem, value } = thermostat;
   const by = actorOf(thermostat);
   const wantsOn = value === "keep" ? isOn(position) : value === "on";
-  const wants = `thermostat ${by.name} wants it ${wantsOn ? "on" : "off"}`;
+  const wants = `thermostat ${actorName(by, names)} wants it ${wantsOn ? "on" : "off"}`;
   const text = problem === undefined ? wants : `${wants} (${problem})`;
   const onValue = Math.min(maxValue, value === "keep" ? (position.value ?? 0) : level);
   return { value: wantsOn ? onValue : 0, by, source: "thermostat", text };

@@ -1,6 +1,7 @@
 import {
   type Actor,
   activeBlocks,
+  actorName,
   type Demand,
   type DeviceCommand,
   type FallbackDemand,
@@ -31,7 +32,7 @@ import { StandingDemands } from "./standing.ts";
 /** The time of the command that stands for the value that a device on MQTT was found with. Any other command is later. */
 const AS_FOUND_MS = 0;
 
-interface Components extends Pick<DevicesContext, "clock" | "now"> {
+interface Components extends Pick<DevicesContext, "clock" | "names" | "now"> {
   readonly record: () => DeviceRecord;
   /** The value that `on` stands for. */
   readonly onValue: () => number;
@@ -214,7 +215,10 @@ export class Intent {
   /** Another output of the interlock is to go on. */
   yieldTo(name: string, by: Actor): void {
     this.#supersededAtMs = Infinity;
-    this.commands.end({ value: 0, by, source: "interlock", text: `${name} was switched on` }, isOn);
+    this.commands.end(
+      { value: 0, by, source: "interlock", text: `${this.#components.names.nameOf(name)} was switched on` },
+      isOn,
+    );
   }
 
   setDemand(rule: string, demand: Demand | undefined): void {
@@ -387,7 +391,7 @@ export class Intent {
   #endThermostat(): void {
     if (this.thermostat !== undefined) {
       const by = actorOf(this.thermostat);
-      const text = `thermostat ${by.name} no longer runs`;
+      const text = `thermostat ${actorName(by, this.#components.names)} no longer runs`;
       const rest: Decision = { value: 0, by, source: "thermostat", text };
       this.commands.end(rest);
       this.commands.rest = rest;

@@ -10,7 +10,7 @@ import { timestamp } from "../driver.ts";
 import type { SavedStates } from "../saved-states.ts";
 import { type Block, describeBlock, type Lockout, lockoutOf, winnerOf } from "./lockout.ts";
 
-export interface ProtectionComponents extends Pick<DevicesContext, "clock" | "now"> {
+export interface ProtectionComponents extends Pick<DevicesContext, "clock" | "names" | "now"> {
   readonly deviceEvents: Pick<DeviceEvents, "emitSoon" | "timedOut">;
   readonly saved: Pick<SavedStates, "flush" | "get" | "isIntact" | "saveNow" | "set">;
 }
@@ -142,7 +142,7 @@ export class DeviceProtection {
    */
   async reset(by: string): Promise<void> {
     const { deviceEvents, saved } = this.#components;
-    const { id, name } = this.#setup.record;
+    const [{ id }, name] = [this.#setup.record, this.#name];
     const { trip, ...others } = saved.get(id);
     if (trip === undefined) return;
     const latching = this.#latchingBlock();
@@ -162,7 +162,7 @@ export class DeviceProtection {
   /** @throws MeshError FAILED_PRECONDITION if there is no such block to lift */
   async lift({ forSeconds, rule: only }: LiftRequest, by: string): Promise<void> {
     const { clock, deviceEvents, now } = this.#components;
-    const { blocks, record } = this.#setup;
+    const { blocks } = this.#setup;
     // "On without flow" is false as soon as the pump has tripped, yet that block must be lifted to prime it.
     const applies = ({ rule, state }: Block) => state !== "clear" || rule === (only ?? this.#trip?.rule);
     const affected = blocks
@@ -172,15 +172,20 @@ export class DeviceProtection {
     const forMs = forSeconds * 1_000;
     for (const { rule } of affected) {
       this.#lifts.set(rule, { by, until: timestamp(now() + forMs), untilMs: clock.monotonic() + forMs });
-      const data = { name: record.name, rule, seconds: forSeconds, by };
+      const data = { name: this.#name, rule, seconds: forSeconds, by };
       deviceEvents.emitSoon((events, node) => events.emit("devices.block.lifted", { node, data }));
     }
     this.#update();
     await this.#enforced;
   }
 
+  /** For errors and events. */
+  get #name(): string {
+    return this.#components.names.nameOf(this.#setup.record.name);
+  }
+
   #notBlocked(rule: string | undefined): MeshError {
-    const problem = `${this.#setup.record.name} is not blocked${rule === undefined ? "" : ` by the rule ${rule}`}`;
+    const problem = `${this.#name} is not blocked${rule === undefined ? "" : ` by the rule ${rule}`}`;
     const advice = this.isTripped ? ". It has tripped, so reset it instead" : "";
     return new MeshError("FAILED_PRECONDITION", problem + advice, {
       manual: "guides/protections#lift-a-block",
@@ -197,7 +202,7 @@ export class DeviceProtection {
     // A trip that ends by itself must not hide one that needs a person.
     if (this.isTripped && thenAwaits === undefined) return;
     this.#saveTrip({ ...trip, since: timestamp(now()), ...(thenAwaits && { thenAwaits }) });
-    const data = { name: this.#setup.record.name, cause: trip.cause, text: trip.text };
+    const data = { name: this.#name, cause: trip.cause, text: trip.text };
     deviceEvents.emitSoon((events, node) => events.emit("devices.device.tripped", { node, data }));
   }
 

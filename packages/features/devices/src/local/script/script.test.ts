@@ -3,7 +3,7 @@ import { EventEmitter, on } from "node:events";
 import type { DeviceState } from "@pi-controller/device-model";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { describe, expect, it } from "vitest";
-import { type DeviceSettings, deleteDevice, getDevice, renameDevice, seeing } from "../../contract/index.ts";
+import { type DeviceSettings, deleteDevice, getDevice, seeing } from "../../contract/index.ts";
 import type { CommandResult, SensorCommand, SensorCommands, SetRequest } from "../../ports.ts";
 import type { SavedDevice } from "../../saved-device.ts";
 import { DeviceMesh } from "../../testing/device-mesh.ts";
@@ -271,7 +271,6 @@ describe("an outlet with a script", () => {
   const disturbances: [string, (home: DeviceMesh) => Promise<unknown>][] = [
     ["a new command", (home) => home.update("device", { command: "other" })],
     ["a new timeout", (home) => home.update("device", { timeoutSeconds: 5 })],
-    ["a rename", (home) => home.mesh.call(renameDevice, { name: "device", newName: "plug" })],
     ["a crash", (home) => home.crash()],
     ["a long outage", (home) => home.crash(3_600_000)],
     ["a shutdown", (home) => home.mesh.run(Promise.resolve(home.mesh.stop("a")))],
@@ -370,12 +369,6 @@ describe("an output's text", () => {
     for (const value of [1, 2, 3]) await home.report("pond", value);
     await home.run(1_000);
     expect(script.requests.slice(length)).toMatchObject([{ text: expect.stringMatching(/^Pond 3\S* °C /) }]);
-  });
-
-  it("follows a device that is renamed", async () => {
-    const { home } = await startDisplay();
-    await home.mesh.call(renameDevice, { name: "pond", newName: "pool" });
-    expect(home.machine().definitionsFile.text).toContain("Pond {pool}");
   });
 
   it("shows no values once its author may no longer see them, until somebody else saves it", async () => {

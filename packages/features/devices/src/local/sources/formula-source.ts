@@ -19,7 +19,7 @@ interface Components
   extends DriverComponents,
     Pick<DevicesContext, "timeZone" | "trust">,
     Pick<DevicesPorts, "userMay"> {
-  readonly devices: Pick<DeviceDirectory, "get" | "observe" | "stateOf" | "watch">;
+  readonly devices: Pick<DeviceDirectory, "get" | "nameOf" | "observe" | "stateOf" | "watch">;
 }
 
 /** Computes a sensor's value from other devices. */
@@ -101,7 +101,9 @@ export class FormulaSource implements Driver {
       saved.set(record.id, { ...others, inputUnits: { ...current, ...inputUnits } });
       void saved.saveNow();
     }
-    return unitChanges(inputUnits, current).map(describeUnitChange)[0];
+    return unitChanges(inputUnits, current).map((change) =>
+      describeUnitChange(change, this.#components.devices),
+    )[0];
   }
 
   #report(): void {
@@ -109,13 +111,15 @@ export class FormulaSource implements Driver {
       this.#reportProblem(this.#suspension);
       return;
     }
-    const { clock, now, record, report } = this.#components;
+    const { clock, devices, now, record, report } = this.#components;
     const { lostInput, problem, value: result } = this.#formula.state;
     const value = this.#totals.save(result);
     const [channel] = record.channels;
     if (value === undefined || channel === undefined) {
       // Whoever sees this sensor may not be allowed to see its input's own problem.
-      this.#reportProblem(lostInput === undefined ? problem : `Its input ${lostInput} has no value`);
+      this.#reportProblem(
+        lostInput === undefined ? problem : `Its input ${devices.nameOf(lostInput)} has no value`,
+      );
       return;
     }
     const { inputsAt, longestWindowMs } = this.#formula;

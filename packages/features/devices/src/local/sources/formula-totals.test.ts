@@ -1,6 +1,6 @@
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
-import { type DeviceSettings, renameDevice } from "../../contract/index.ts";
+import type { DeviceSettings } from "../../contract/index.ts";
 import { DeviceMesh } from "../../testing/device-mesh.ts";
 
 const POWER: DeviceSettings = { kind: "sensor", source: "api", unit: "W", staleAfterSeconds: null };
@@ -132,13 +132,6 @@ describe("a running total", () => {
     await home.crash(HOUR_MS);
     expect(total()).toBeGreaterThanOrEqual(1 - 5.2 / 60);
     expect(total()).toBeLessThanOrEqual(1);
-  });
-
-  it("continues when its input is renamed", async () => {
-    const { home, total } = await afterAnHour();
-    await home.mesh.call(renameDevice, { name: "input", newName: "pump" });
-    await home.run(HOUR_MS);
-    expect(total()).toBeCloseTo(2, 1);
   });
 
   it("keeps its own sum when a total before it is removed from the formula", async () => {

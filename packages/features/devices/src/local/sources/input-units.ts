@@ -1,5 +1,5 @@
 // The units of a formula's inputs when it was saved. Its constants and its own unit only suit those.
-import { channelOf, channelsInFormula, type DeviceDirectory } from "@pi-controller/device-model";
+import { channelOf, channelsInFormula, type DeviceDirectory, mapFormula } from "@pi-controller/device-model";
 import { standardUnit } from "@pi-controller/schema";
 import { UNIT_PROBLEM_PREFIX } from "../../states.ts";
 
@@ -32,7 +32,10 @@ export function unitChanges(saved: InputUnits | undefined, current: InputUnits):
     .filter(({ from, to }) => from !== to);
 }
 
-export function describeUnitChange({ from, input, to }: UnitChange): string {
-  const change = `${UNIT_PROBLEM_PREFIX} ${input} has changed from ${from || "none"} to ${to || "none"}`;
+export function describeUnitChange(
+  { from, input, to }: UnitChange,
+  { nameOf }: Pick<DeviceDirectory, "nameOf">,
+): string {
+  const change = `${UNIT_PROBLEM_PREFIX} ${mapFormula(input, nameOf)} has changed from ${from || "none"} to ${to || "none"}`;
   return `${change}. Check its formula and its unit, and save it again`;
 }

@@ -40,7 +40,7 @@ export interface ThermostatComponents
   readonly demands: Pick<Demands, "follow">;
   readonly devices: Pick<
     DeviceDirectory,
-    "catchUpOnOff" | "demand" | "get" | "list" | "observe" | "stateOf" | "watch"
+    "catchUpOnOff" | "demand" | "get" | "list" | "nameOf" | "observe" | "stateOf" | "watch"
   >;
   readonly handOver: Pick<HandOver, "settled">;
   readonly protections: Pick<Protections, "find">;
@@ -108,7 +108,10 @@ export class ThermostatController implements Controller {
     // It would take effect at a time that nobody expects.
     const problem = this.#regulation === undefined ? this.#idleProblem : this.#fault()?.problem;
     if (problem !== undefined && command.value !== "off")
-      throw new MeshError("FAILED_PRECONDITION", `${name} cannot be set. ${problem}`);
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${this.#components.devices.nameOf(name)} cannot be set. ${problem}`,
+      );
     this.#store.accept({ ...runtime, ...this.#basis(), changedAt }, actor);
     const goesOff = command.value === "off" || (command.value === "toggle" && runtime.isOff === true);
     if (goesOff && this.#regulation !== undefined) this.#endOutputCommands(actor);
@@ -232,7 +235,11 @@ export class ThermostatController implements Controller {
     else this.#timer.set(Math.min(CHECK_EVERY_MS, Math.ceil((target.untilMs ?? Infinity) - facts.nowMs)));
 
     const problem = fault?.problem ?? (this.#store.isHeld ? `It is suspended: ${HELD}` : undefined);
-    const outputs = sidesOf(facts.settings).map((side) => ({ ...side, state: devices.stateOf(side.output) }));
+    const outputs = sidesOf(facts.settings).map((side) => ({
+      ...side,
+      name: devices.nameOf(side.output),
+      state: devices.stateOf(side.output),
+    }));
     const protection = protectionOf(outputs);
     const { mode } = this.#ownRegulator?.activeSide ?? regulatorSettingsOf(facts.settings);
     const state: DeviceState =

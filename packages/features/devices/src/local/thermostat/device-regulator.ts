@@ -162,9 +162,9 @@ export class DeviceRegulator implements Regulation {
   }
 
   #trip({ mode, output }: Side): void {
-    const { riseWithinSeconds = 0, sensor } = this.#record.settings;
+    const { riseWithinSeconds = 0, sensor = "" } = this.#record.settings;
     const change = mode === "cool" ? "fall" : "rise";
-    const text = `tripped because ${sensor} did not ${change} in ${describeSeconds(riseWithinSeconds)} of ${mode}ing`;
+    const text = `tripped because ${this.#components.devices.nameOf(sensor)} did not ${change} in ${describeSeconds(riseWithinSeconds)} of ${mode}ing`;
     this.#components.protections.find(output)?.trip({ cause: "no-rise", text });
   }
 

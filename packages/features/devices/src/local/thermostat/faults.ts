@@ -4,7 +4,7 @@ import { sidesOf } from "../../contract/index.ts";
 import { canBeRegulated, reachableTargets, regulatorSettingsOf, targetsOf } from "../../kinds/thermostat.ts";
 import type { DeviceRecord } from "../../records.ts";
 
-type Devices = Pick<DeviceDirectory, "get" | "list">;
+type Devices = Pick<DeviceDirectory, "get" | "list" | "nameOf">;
 
 /** A change of other devices that keeps a thermostat from working. */
 export interface Fault {
@@ -23,19 +23,19 @@ export function faultOf(devices: Devices, record: DeviceRecord, node: string): F
   if (problem !== undefined) return { problem, suspends: true };
   const { sensor } = regulatorSettingsOf(record.settings);
   return devices.get(sensor) === undefined
-    ? { problem: `Its sensor, ${sensor}, no longer exists`, suspends: false }
+    ? { problem: `Its sensor, ${devices.nameOf(sensor)}, no longer exists`, suspends: false }
     : undefined;
 }
 
-function outputProblem(devices: Devices, name: string, node: string): string | undefined {
-  const output = devices.get(name);
+function outputProblem(devices: Devices, id: string, node: string): string | undefined {
+  const [output, name] = [devices.get(id), devices.nameOf(id)];
   if (output?.node !== node) return `Its output, ${name}, is no longer on its node`;
   return canBeRegulated(output) ? undefined : `Its output, ${name}, is no longer a plain switch or a dimmer`;
 }
 
 function sensorProblem(devices: Devices, { channels, settings }: DeviceRecord): string | undefined {
-  const { channel, sensor: name } = regulatorSettingsOf(settings);
-  const sensor = devices.get(name);
+  const { channel, sensor: id } = regulatorSettingsOf(settings);
+  const [sensor, name] = [devices.get(id), devices.nameOf(id)];
   if (sensor === undefined) return undefined;
   const measured = sensor.kind === "sensor" ? channelOf(sensor, channel, "thermostat") : undefined;
   if (measured === undefined) return `${name} no longer measures ${channel ?? "anything"}`;

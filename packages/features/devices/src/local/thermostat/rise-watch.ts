@@ -11,7 +11,7 @@ const WITHIN_SECONDS = 2 * 3_600;
 
 interface Components {
   readonly clock: Clock;
-  readonly devices: Pick<DeviceDirectory, "get" | "stateOf">;
+  readonly devices: Pick<DeviceDirectory, "get" | "nameOf" | "stateOf">;
 }
 
 /**
@@ -36,7 +36,7 @@ export class RiseWatch {
     if (side === undefined) return undefined;
     const change = side.mode === "cool" ? "fall" : "rise";
     const time = describeSeconds(WITHIN_SECONDS);
-    return `${NO_EFFECT}: ${this.#record.settings.sensor} did not ${change} in ${time} of ${side.mode}ing`;
+    return `${NO_EFFECT}: ${this.#components.devices.nameOf(this.#record.settings.sensor ?? "")} did not ${change} in ${time} of ${side.mode}ing`;
   }
 
   /** @param target undefined while the thermostat is off */

@@ -12,6 +12,8 @@ import { type Facts, modeOf, type Target } from "./target.ts";
 const MAX_TEXT_LENGTH = 300;
 
 interface Output extends Side {
+  /** What users call it. */
+  readonly name: string;
   readonly state: DeviceState;
 }
 
@@ -35,7 +37,7 @@ export function stateOf(record: DeviceRecord, outcome: Outcome): DeviceState {
   const mode = modeOf(facts);
   const working = outcome.mode === "cool" ? "cooling" : "heating";
   const failed = outputs.find(({ state }) => state.status === "failed");
-  const outputProblem = failed && `${failed.output} has failed: ${failed.state.problem}`;
+  const outputProblem = failed && `${failed.name} has failed: ${failed.state.problem}`;
   const warning =
     outputProblem ?? sensorProblem ?? riseProblem ?? (mode === "auto" ? timeProblem : undefined);
   return {
@@ -71,7 +73,7 @@ function reasonOf({ channels }: DeviceRecord, outcome: Outcome): Reason {
 }
 
 function obstacleOf(
-  { output: name, state: { reason, status, values } }: Output,
+  { name, state: { reason, status, values } }: Output,
   { regulation, target }: Outcome,
 ): string | undefined {
   const { reading, sensorProblem } = regulation;

@@ -1,10 +1,10 @@
-// Gives a running device a new name.
+// Carries out a rename that 0.4.0 has left pending. It changes the device's id, which that release has already done in its rules.
 import { isOutput } from "../contract/index.ts";
 import { tripForHeldOutput } from "../kinds/carried-wishes.ts";
+import { checkNameIsFree } from "../local/check-new-device.ts";
+import type { EditorComponents, RunningDevices } from "../local/editor-components.ts";
+import type { RunningDevice } from "../local/running-device.ts";
 import { type DeviceRecord, withFormerPlace, withName } from "../records.ts";
-import { checkNameIsFree } from "./check-new-device.ts";
-import type { EditorComponents, RunningDevices } from "./editor-components.ts";
-import type { RunningDevice } from "./running-device.ts";
 
 interface Components extends EditorComponents {
   readonly running: RunningDevices;

@@ -4,7 +4,6 @@ import type { View } from "@pi-controller/views/contract";
 import { signal } from "@preact/signals";
 import { useLayoutEffect } from "preact/hooks";
 import { usePrincipal } from "../context.ts";
-import { usePassiveDeviceStore } from "../devices/live/use-devices.ts";
 import { mayListDevices } from "../devices/rights.ts";
 import type { PeerSession } from "../session/peer-session.ts";
 import { useSession } from "../session/session-context.ts";
@@ -53,8 +52,7 @@ export function useViews(): { readonly views: readonly View[] | null; readonly r
   const mayList = mayListDevices(usePrincipal());
   const list = lists.get(session) ?? new ViewList(session);
   lists.set(session, list);
-  const outdated = usePassiveDeviceStore().outdated.value;
   // An ordinary effect would wait for the next frame.
-  useLayoutEffect(() => (mayList ? list.follow() : undefined), [list, mayList, outdated]);
+  useLayoutEffect(() => (mayList ? list.follow() : undefined), [list, mayList]);
   return { views: mayList ? list.views.value : [], reload: list.reload };
 }

@@ -25,7 +25,6 @@ interface Components {
 interface Options {
   /** Whether the user may list devices as well as watch them. */
   readonly mayList?: boolean;
-  readonly onOutdated?: () => void;
 }
 
 /** Keeps the stream open while the user goes from one page to the next. */
@@ -46,8 +45,6 @@ export class DeviceStore {
   readonly nodes = signal<readonly ListedDevice[]>([]);
   /** Why the stream is not working; null if it is, or is still connecting. */
   readonly problem = signal<string | null>(null);
-  /** Counts the signs that the user's rights and views have changed: other names in the list, or a stream that the peer has ended. */
-  readonly outdated = signal(0);
 
   readonly #components: Components;
   readonly #mayList: boolean;
@@ -58,14 +55,12 @@ export class DeviceStore {
   /** Cancels the request for a first list and its expiry, which anything from the stream outdates. */
   #listing: AbortController | undefined;
   #users = 0;
-  #names: string | undefined;
   #linger: { cancel(): void } | undefined;
   #stopWatching: (() => void) | undefined;
 
-  constructor(components: Components, { mayList = false, onOutdated }: Options = {}) {
+  constructor(components: Components, { mayList = false }: Options = {}) {
     this.#components = components;
     this.#mayList = mayList;
-    this.outdated.subscribe((count) => count > 0 && onOutdated?.());
   }
 
   /** Keeps the store current until the returned function is called. */
@@ -178,9 +173,6 @@ export class DeviceStore {
   }
 
   #replace(devices: readonly Device[]): void {
-    const names = devices.map(({ name }) => name).join();
-    if (names !== (this.#names ?? names)) this.outdated.value++;
-    this.#names = names;
     for (const { name, state } of devices) this.#signalOf(name).value = state;
     this.devices.value = devices.filter(({ isNode }) => isNode !== true);
     this.nodes.value = devices.filter(({ isNode }) => isNode === true);
@@ -194,7 +186,6 @@ export class DeviceStore {
     this.#listing?.abort();
     this.#hasList.value = false;
     this.problem.value = status.error?.message ?? null;
-    if (status.error?.code === "UNAUTHENTICATED") this.outdated.value++;
   }
 
   #close(): void {

@@ -1,5 +1,5 @@
 import { useLayoutEffect } from "preact/hooks";
-import { useIdentity, usePrincipal } from "../../context.ts";
+import { usePrincipal } from "../../context.ts";
 import type { PeerSession } from "../../session/peer-session.ts";
 import { useSession } from "../../session/session-context.ts";
 import { browserClock, tabVisibility } from "../../time/page-clock.ts";
@@ -21,13 +21,11 @@ export function useDeviceStore(): DeviceStore {
 export function usePassiveDeviceStore(): DeviceStore {
   const session = useSession();
   const principal = usePrincipal();
-  const identity = useIdentity();
   const store =
     stores.get(session) ??
     new DeviceStore(
       { client: session.client, clock: browserClock, visibility: tabVisibility },
-      // Rights name devices. If they have changed, the page starts over with a new store.
-      { mayList: mayListDevices(principal), onOutdated: () => void identity.refresh() },
+      { mayList: mayListDevices(principal) },
     );
   stores.set(session, store);
   return store;

@@ -108,6 +108,17 @@ it.each([
   await expect(mesh.run(kept)).rejects.toThrow("can only be deleted");
 });
 
+it("a kind says at once that an edit has arrived that it cannot verify", async () => {
+  const { feature, forged, mesh, save, settle } = await start();
+  await save("a", "one");
+  const hasUnverified = () => feature().signedRecords?.[0]?.hasUnverified?.();
+  expect(hasUnverified()).toBe(false);
+  const [edit] = forged.all() as [Edit];
+  await mesh.run(forged.put(forged.altered(edit, { version: edit.version + 1 })));
+  await settle();
+  expect(hasUnverified()).toBe(true);
+});
+
 it("an undo does not skip the revisions that no reachable node has", async () => {
   const { mesh, save, settle } = await start();
   await save("a", "one");

@@ -40,7 +40,11 @@ export function withResources<Own extends object>(
     backupParts: [...backups.map(({ part }) => part as BackupPart), ...(own.backupParts ?? [])],
     signedRecords: [
       ...stores.map((store) => {
-        const standard = { kind: store.recordKind, list: () => signedRecordsOf(store) };
+        const standard = {
+          kind: store.recordKind,
+          list: () => signedRecordsOf(store),
+          hasUnverified: () => store.log.unverified().length > 0,
+        };
         return store.behaviour.signedRecords?.(standard) ?? standard;
       }),
       ...(own.signedRecords ?? []),

@@ -30,6 +30,8 @@ const TIMEOUT_MS = 20_000;
 const ASK_AGAIN_MS = 1_000;
 /** For this long, a failed download is reported to nodes that ask, so that they try elsewhere. */
 const REPORT_FAILURE_MS = 5 * ASK_AGAIN_MS;
+/** After this long, another node's download counts as failed, whatever progress that node reports. */
+const MAX_WAIT_MS = 30 * 60_000;
 const CHECKSUMS_WITHIN_MS = 10_000;
 /** How many other nodes are asked before this one downloads the file itself. */
 const MAX_ASKED = 3;
@@ -75,8 +77,8 @@ export class OfficialFileDownloader {
     const inTurn = rendezvousOrder(`${file.sha256} `, alive);
     for (const node of inTurn.slice(0, MAX_ASKED)) {
       if (node === network.self) break;
-      const stored = await this.#askNode(node, file, options);
-      if (stored !== undefined) return files.fetch(stored, options);
+      const path = await this.#fetchThrough(node, file, options);
+      if (path !== undefined) return path;
     }
     // The download outlives this call, because other nodes may be waiting for it.
     const { done } = this.#beginDownload(file, options.onProgress);
@@ -87,13 +89,15 @@ export class OfficialFileDownloader {
     return files.pathOf(sha256);
   }
 
-  /** @returns undefined when that node cannot get it */
-  async #askNode(
+  /** @returns the file's path, or undefined if that node cannot get it, takes too long, or does not deliver what it has reported */
+  async #fetchThrough(
     node: NodeId,
     { version, fileName, sha256 }: HashedFile,
-    { onProgress, signal }: TransferOptions,
-  ): Promise<StoredFile | undefined> {
-    const { clock, network } = this.#components;
+    transfer: TransferOptions,
+  ): Promise<string | undefined> {
+    const { clock, files, network } = this.#components;
+    const { onProgress, signal } = transfer;
+    const deadlineMs = clock.monotonic() + MAX_WAIT_MS;
     const options = { timeoutMs: TIMEOUT_MS, signal };
     try {
       for (;;) {
@@ -104,7 +108,8 @@ export class OfficialFileDownloader {
           { version, fileName },
           options,
         );
-        if (isHere) return bytes === null ? undefined : { sha256, bytes };
+        if (isHere) return bytes === null ? undefined : await files.fetch({ sha256, bytes }, transfer);
+        if (clock.monotonic() >= deadlineMs) return undefined;
         onProgress?.(doneBytes);
         await sleep(clock, ASK_AGAIN_MS, signal);
       }

@@ -3,7 +3,7 @@ import { type Handover, type HandoverRequest, partTasks } from "@pi-controller/f
 import type { OpenedSecret } from "@pi-controller/feature/secrets";
 import * as z from "zod";
 import type { ReplacementComponents } from "./ports.ts";
-import { copiesAt, openingOnce, sealedCopySchema, tasksAwaitingPassword, unopened } from "./secrets.ts";
+import { copiesAt, openingOnce, sealedCopySchema, unopened } from "./secrets.ts";
 import { isSignedThrough } from "./signatures.ts";
 
 type Components = Pick<
@@ -54,7 +54,8 @@ export function backupPartHandover(components: Components, part: BackupPart): Ha
         partTasks(part, objects, { ...restore, secrets });
       if (copies.length === 0) return tasksWith([]);
       const { call, password } = request;
-      if (password === undefined) return tasksAwaitingPassword(copies, tasksWith);
+      // Only a plan has no password, and it runs no task.
+      if (password === undefined) return tasksWith(unopened(copies));
       return tasksWith(await open(copies, password, call));
     },
     async remarks(request, saved) {

@@ -78,7 +78,7 @@ function problemSource(
   let problems: ReplacementProblems | undefined;
   records.observe(({ ignored, inEffect }) => {
     import("./problems.ts").then(
-      // A lapsed signature stops a replacement too, and must not end its alert.
+      // A review stops a replacement too, and must not end its alert.
       (module) =>
         (problems ??= new module.ReplacementProblems({ isCoordinating, mesh: documents.mesh, nodes })).update(
           [...inEffect, ...ignored],

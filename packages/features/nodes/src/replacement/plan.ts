@@ -112,7 +112,7 @@ async function findOldNode(
     return { former, pieces: readPieces(documents.mesh, former.node) };
   if (meansFormer && findFormer(ignored, oldNode) !== undefined)
     throw refused(
-      `The signature on the saved settings of ${oldNode} has lapsed. Run pictl security signatures renew only if no thief can have written them, because their rules would run in your name. Otherwise restore from a backup`,
+      `The saved settings of ${oldNode} are up for review. Run pictl security signatures renew only if no thief can have written them, because their rules would run in your name. Otherwise restore from a backup`,
     );
   if (member !== undefined) {
     const progress = beforeRevocation(inEffect.find(({ node }) => node === member));

@@ -87,7 +87,7 @@ it("refuses saved settings that were changed after they were signed", async () =
   const records = scene.mesh.node("b").documents.mesh.collection(formerNodesCollection);
   const { signature, text } = records.get(OLD) ?? expect.unreachable();
   await records.put(OLD, { signature, text: text.replace("lamp", "fan") });
-  await expect(scene.replace()).rejects.toThrow("has lapsed");
+  await expect(scene.replace()).rejects.toThrow("are up for review");
 });
 
 it("cannot replace a node that was forgotten", async () => {

@@ -1,6 +1,5 @@
 // The secrets of the objects that move. Their sealed copies open only with an admin's password.
 
-import { requirePassword, type Task } from "@pi-controller/feature/recovery";
 import type { OpenedSecret } from "@pi-controller/feature/secrets";
 import { type NodeId, sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -33,21 +32,4 @@ export function openingOnce(port: SealedCopiesPort): SealedCopiesPort["open"] {
 /** Tells a part which secrets exist, as in a trial restore. No task that was listed with these may run: it would store placeholders. */
 export function unopened(copies: readonly SealedCopy[]): OpenedSecret[] {
   return copies.map(({ digest, piece }) => ({ digest, piece, content: null }));
-}
-
-/** Lists a part's tasks as they will be once the copies are open. Those that depend on a secret ask for the password. */
-export async function tasksAwaitingPassword(
-  copies: readonly SealedCopy[],
-  tasksWith: (secrets: readonly OpenedSecret[]) => Promise<Task[]>,
-): Promise<Task[]> {
-  const withoutSecrets = await tasksWith([]);
-  const isSame = (one: Task, other: Task): boolean =>
-    one.key === other.key && one.title === other.title && one.problem === other.problem;
-  return (await tasksWith(unopened(copies))).map(
-    (task) =>
-      withoutSecrets.find((each) => isSame(each, task)) ?? {
-        ...task,
-        run: async () => void requirePassword({}),
-      },
-  );
 }

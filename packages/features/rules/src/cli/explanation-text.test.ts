@@ -12,7 +12,7 @@ it("leaves out empty sections", () => {
 it("prints each section, with times in the mesh's zone", () => {
   const explanation = {
     ...bare,
-    warnings: [{ kind: "dormant", text: "It sleeps." }],
+    warnings: [{ kind: "never-acts", text: "It sleeps." }],
     condition: [true, false, null].map((holds, depth) => ({
       field: "if",
       depth,
@@ -50,7 +50,7 @@ Latest outcomes:
 });
 
 it("offers a command only for a rule that could be a block", () => {
-  const warnings = ["dormant", "could-block"].map((kind) => ({ kind, text: "Look." }));
+  const warnings = ["never-acts", "could-block"].map((kind) => ({ kind, text: "Look." }));
   expect(warningLines({ name: "dry", warnings })).toEqual([
     "Warning: rule dry: Look.",
     "Warning: rule dry: Look. Run: pictl rules to-block dry",

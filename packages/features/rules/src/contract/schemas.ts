@@ -334,7 +334,7 @@ export function ruleWithTimeZone(request: RuleRequest, fallback: () => string): 
 }
 
 export const ruleWarningSchema = z.object({
-  /** `never-acts`, `unused-part`, `dormant`, `overruled`, `stays-off`, or `could-block` for a `keep` that anyone can override. Later releases may add more. */
+  /** `never-acts`, `unused-part`, `overruled`, `stays-off`, or `could-block` for a `keep` that anyone can override. Later releases may add more. */
   kind: z.string().max(32),
   text: z.string().max(1_000),
 });

@@ -28,6 +28,40 @@ it("shows each revision of a kind by how it differs from the one that it replace
   ]);
 });
 
+async function changesIn(name: string, output: unknown) {
+  const [, ...lines] = (await print(name, output)).trim().split("\n");
+  return lines.map((line) => line.split(/ {2,}/).at(-1));
+}
+
+it("shows a node's concurrent first edits as changes of what it had before", async () => {
+  const initial = { id: "x", name: "pi-b", labels: {} };
+  const items = [
+    revision(1, { ...initial, name: "porch", labels: { row: "2" } }, "current"),
+    revision(1, { ...initial, name: "porch" }),
+    revision(1, { ...initial, name: "shed" }, "overruled"),
+  ];
+  expect(await changesIn("nodes.history", { initial, items })).toEqual([
+    "labels.row: (none) -> 2",
+    "name: pi-b -> porch",
+    "name: pi-b -> shed",
+  ]);
+});
+
+it("shows a node's name, and not its id, in the oldest revision that is kept", async () => {
+  const items = [revision(7, { id: "x", name: "porch", labels: {} })];
+  expect(await changesIn("nodes.history", { items })).toEqual(["was {name: porch, labels: {}}"]);
+});
+
+it("says what happened to a secret instead of showing its digest", async () => {
+  const items = ["c", null, "b", "a"].map((secretDigest, index) => revision(4 - index, { secretDigest }));
+  expect(await changesIn("mqtt.history", { items })).toEqual([
+    "secret: set",
+    "secret: removed",
+    "secret: changed",
+    "created {secret: set}",
+  ]);
+});
+
 it("says what an undo has done", async () => {
   expect(await print("views.undo", revision(5, { name: "hall", items: [] }))).toMatch(
     /^Restored the view hall, as revision 5\./,

@@ -13,18 +13,31 @@ type Revision = z.infer<typeof resourceRevisionSchema>;
 /** Fields that say how a resource has changed, and not what it is. */
 const BOOKKEEPING = ["changedAt", "changedBy", "revisionId"];
 
-const history: CommandOptions<unknown, { items: readonly Revision[] }, Revision & { change: string }> = {
-  rows: ({ items }) =>
-    items.map((item, index) => ({ ...item, change: changeOf(item, items.slice(index + 1)) })),
-  columns: [
-    { title: "Revision", of: ({ revision }) => revision },
-    { title: "Id", of: ({ revisionId }) => revisionId, isWide: true },
-    { title: "State", of: ({ state }) => state },
-    { title: "Changed", of: ({ changedAt }) => changedAt },
-    { title: "By", of: ({ changedBy }) => changedBy },
-    { title: "Change", of: ({ change }) => change },
-  ],
-};
+interface History {
+  readonly items: readonly Revision[];
+  readonly initial?: Fields;
+}
+
+/** @param key the fields that name the resource, which the command has given already */
+function historyOptions(
+  key: readonly string[],
+): CommandOptions<unknown, History, Revision & { change: string }> {
+  return {
+    rows: ({ initial, items }) =>
+      items.map((item, index) => ({
+        ...item,
+        change: changeOf(item, specBefore(item, items.slice(index + 1), initial), key),
+      })),
+    columns: [
+      { title: "Revision", of: ({ revision }) => revision },
+      { title: "Id", of: ({ revisionId }) => revisionId, isWide: true },
+      { title: "State", of: ({ state }) => state },
+      { title: "Changed", of: ({ changedAt }) => changedAt },
+      { title: "By", of: ({ changedBy }) => changedBy },
+      { title: "Change", of: ({ change }) => change },
+    ],
+  };
+}
 
 /** @param procedure its name, such as `views.history` */
 export function derivedOptions(procedure: string): CommandOptions {
@@ -38,22 +51,45 @@ export function derivedOptions(procedure: string): CommandOptions {
   const output = definition !== undefined && "output" in definition ? definition.output : undefined;
   if (isRevision(output)) return { text: async (revision) => undoText(revision as Revision, kind) };
   const items: unknown = output instanceof z.ZodObject ? output.shape["items"] : undefined;
-  return items instanceof z.ZodArray && isRevision(items.element) ? history : {};
+  return items instanceof z.ZodArray && isRevision(items.element)
+    ? historyOptions(kind?.key ?? ["name"])
+    : {};
 }
 
 function isRevision(schema: unknown): boolean {
   return schema instanceof z.ZodObject && "revisionId" in schema.shape && "spec" in schema.shape;
 }
 
-/** @param earlier newest first */
-function changeOf({ revision, spec }: Revision, earlier: readonly Revision[]): string {
+/**
+ * @param earlier newest first
+ * @returns null if the resource did not exist, and undefined if the history does not reach that far
+ */
+function specBefore(
+  { revision, state }: Revision,
+  earlier: readonly Revision[],
+  initial: Fields | undefined,
+): Fields | null | undefined {
+  // Concurrent changes of different parts share a number, and the later one is shown on top of the other.
+  const before = earlier.find(
+    (each) => each.state !== "overruled" && (state !== "overruled" || each.revision < revision),
+  );
+  if (before !== undefined) return before.spec;
+  return revision === 1 ? (initial ?? null) : undefined;
+}
+
+function changeOf({ spec }: Revision, before: Fields | null | undefined, key: readonly string[]): string {
   if (spec === null) return "deleted";
-  const before = earlier.find((each) => each.state !== "overruled" && each.revision < revision)?.spec;
-  if (before) return changesBetween(before, spec).join("; ") || "saved again";
-  const { name: _name, ...settings } = spec;
-  // What came before the oldest revision that is kept is unknown.
-  const start = before === null || revision === 1 ? "created" : "was";
-  return `${start} ${valueText(settings)}`;
+  const { secretDigest: digest = null, ...fields } = spec;
+  if (!before) {
+    const settings = Object.fromEntries(Object.entries(fields).filter(([field]) => !key.includes(field)));
+    const text = valueText({ ...settings, ...(digest !== null && { secret: "set" }) });
+    return `${before === null ? "created" : "was"} ${text}`;
+  }
+  const { secretDigest: digestBefore = null, ...fieldsBefore } = before;
+  const changes = changesBetween(fieldsBefore, fields);
+  if (digest !== digestBefore)
+    changes.push(`secret: ${digest === null ? "removed" : digestBefore === null ? "set" : "changed"}`);
+  return changes.join("; ") || "saved again";
 }
 
 function undoText({ revision, spec }: Revision, kind: ResourceKind | undefined): string {

@@ -75,7 +75,8 @@ export function createMeshFeatures(
         features()
           .flatMap((feature) => feature.conflicts ?? [])
           .map((source) => async () => (await source()).map(showConflict)),
-      deletions: (requester) => features().flatMap((feature) => feature.deletions?.(requester) ?? []),
+      deletions: async (requester) =>
+        (await Promise.all(features().map(async (feature) => feature.deletions?.(requester) ?? []))).flat(),
       confirm: context(manifests.problems).confirm,
       observeEvents: (listener) => member.eventLog.observe(({ event }) => listener(event)),
       downtimeOf: power.downtimeOf,

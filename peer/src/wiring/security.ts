@@ -110,7 +110,7 @@ function createSecurity(
       ...historyProcedures({ ...member, history }),
     ],
     storageServices: [history],
-    deletions: (requester) => history.deletedRoles(requester),
+    deletions: async (requester) => history.deletedRoles(requester),
     backupParts: [usersBackupPart(member.trust)],
     ...createUserConflicts(member),
   };

@@ -181,6 +181,7 @@ export function BringBackDialog(given: Properties) {
           { label: "Name", cell: ({ title }) => title },
           { label: "Deleted", cell: ({ deletedAt }) => <Ago timestamp={deletedAt} /> },
           { label: "By", cell: ({ deletedBy }) => <UserName name={deletedBy} /> },
+          { label: "Can come back", cell: ({ remedy }) => (remedy === undefined ? "Yes" : `No. ${remedy}`) },
         ]}
         actions={(each) => <Button text="History" of={`of ${each.title}`} onClick={() => choose(each)} />}
       />

@@ -52,9 +52,11 @@ export interface Deletion {
   readonly undo: string;
   /** The input of that procedure. */
   readonly key: Readonly<Record<string, string>>;
+  /** Set if that procedure cannot bring it back: why, or what to do instead. */
+  readonly remedy?: string;
   readonly deletedBy: string;
   readonly deletedAt: string;
 }
 
 /** A feature's latest deletions, as far as a user may read their histories. */
-export type DeletionSource = (requester: Requester) => readonly Deletion[];
+export type DeletionSource = (requester: Requester) => Promise<readonly Deletion[]>;

@@ -71,8 +71,8 @@ it("lists a deletion only for users who may read its history", async () => {
   mesh.users.setRights("ann", ({ verb }) => verb !== "get");
   const listed = (user: string) =>
     mesh.peer("a").features.programs.deletions?.(mesh.caller({ user }).requester);
-  expect(listed("ada")).toMatchObject([{ key, undo: "programs.undo", deletedBy: "bob" }]);
-  expect(listed("ann")).toEqual([]);
+  expect(await listed("ada")).toMatchObject([{ key, undo: "programs.undo", deletedBy: "bob" }]);
+  expect(await listed("ann")).toEqual([]);
 });
 
 it("does not confirm a file that no user has signed", async () => {

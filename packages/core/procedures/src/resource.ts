@@ -32,7 +32,13 @@ export const resourceRevisionSchema = z.object({
   spec: z.record(z.string(), z.unknown()).nullable(),
 });
 
-const resourceHistorySchema = z.object({ items: z.array(resourceRevisionSchema) });
+const resourceHistorySchema = z.object({
+  items: z.array(resourceRevisionSchema),
+  initial: z
+    .record(z.string(), z.unknown())
+    .optional()
+    .describe("What the first revision changed, for something that exists without one, as a node does"),
+});
 const undoShape = {
   to: z.string().min(1).max(32).optional().describe("The number or id of the revision to go back to"),
 };

@@ -47,6 +47,10 @@ describe("editing a node", () => {
     const { id, mesh, read, renamed, update } = await startNamingMesh();
     expect(await mesh.call(getNodeHistory, { id })).toEqual({ items: [] });
     await update({ name: "shed", labels: { room: "shed" } });
+    expect(await mesh.call(getNodeHistory, { id })).toMatchObject({
+      items: [{ spec: { name: "shed" } }],
+      initial: { name: "b", labels: { row: "2" } },
+    });
     await mesh.call(undoNode, { id });
     expect([read().name, read().labels]).toEqual(["b", { row: "2" }]);
     expect(renamed).toEqual(["shed", "b"]);

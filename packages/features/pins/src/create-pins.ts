@@ -164,7 +164,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     resources: limits.resources,
     signedRecords: [asOneKind(settings.records, limits.signedRecords)],
     conflicts: async () => (await limits.conflicts?.()) ?? [],
-    deletions: (requester) => limits.deletions?.(requester) ?? [],
+    deletions: async (requester) => limits.deletions?.(requester) ?? [],
     oldCardPart: {
       name: "pins",
       collections: [reservationsCollection, stopsCollection],

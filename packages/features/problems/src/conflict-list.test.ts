@@ -38,7 +38,7 @@ async function withConflict(fields: Partial<Conflict> = {}) {
         sources: () => [problems.problems ?? {}],
         // A source that fails hides no other.
         conflictSources: () => [() => Promise.reject(new Error("Unreadable")), async () => [conflict]],
-        deletions: () => [],
+        deletions: async () => [],
         confirm: context.confirm,
         observeEvents: () => () => {},
         downtimeOf: () => undefined,
@@ -63,6 +63,14 @@ it("compares only the fields of a conflict that differ", async () => {
     { field: "items", lost: "lamp, (heading: Up)", current: "none" },
     { field: "users", lost: "bob", current: "none" },
     { field: "room", lost: "none", current: "attic" },
+  ]);
+});
+
+it("says that the secrets of a conflict differ, without their digests", async () => {
+  const side = (secretDigest: string) => ({ description: "Channel", content: { secretDigest } });
+  const { id, mesh } = await withConflict({ lost: side("aa"), current: side("bb") });
+  expect((await mesh.call(getConflict, { id })).differences).toEqual([
+    { field: "secret", lost: "set", current: "set to another value" },
   ]);
 });
 

@@ -92,7 +92,7 @@ function viewOf(conflict: Conflict): ConflictView {
   const [before, now] = [fieldsOf(lost.content), fieldsOf(current.content)];
   const differences = [...new Set([...before.keys(), ...now.keys()])]
     .filter((field) => !isDeepStrictEqual(before.get(field), now.get(field)))
-    .map((field) => ({ field, lost: textOf(before.get(field)), current: textOf(now.get(field)) }));
+    .map((field) => differenceOf(field, before.get(field), now.get(field)));
   return {
     id: idOf(conflict),
     kind,
@@ -103,6 +103,13 @@ function viewOf(conflict: Conflict): ConflictView {
     needsPassword,
     remedy,
   };
+}
+
+function differenceOf(field: string, lost: unknown, current: unknown): ConflictView["differences"][number] {
+  if (field !== "secretDigest") return { field, lost: textOf(lost), current: textOf(current) };
+  // A digest tells a reader nothing.
+  const currentIfSet = lost ? "set to another value" : "set";
+  return { field: "secret", lost: lost ? "set" : "none", current: current ? currentIfSet : "none" };
 }
 
 function versionOf({ changedAt, changedBy, content }: ConflictSide): ConflictView["versions"]["lost"] {

@@ -84,10 +84,10 @@ export function problemsFeature(context: MeshContext, ports: ProblemsPorts): Pro
         (await conflictList()).restore(id, password, call),
       ),
       implement(discardConflict, async ({ id }, call) => (await conflictList()).discard(id, call)),
-      implement(listDeletions, (_, { requester }) => ({
-        items: ports
-          .deletions(requester)
-          .toSorted((one, other) => Date.parse(other.deletedAt) - Date.parse(one.deletedAt)),
+      implement(listDeletions, async (_, { requester }) => ({
+        items: (await ports.deletions(requester)).toSorted(
+          (one, other) => Date.parse(other.deletedAt) - Date.parse(one.deletedAt),
+        ),
       })),
     ],
     // The output guard reports its trips before the ordinary services start.

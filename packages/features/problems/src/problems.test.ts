@@ -37,7 +37,7 @@ async function threeNodes(extra: ProblemSource = {}) {
       const problems = problemsFeature(context, {
         sources: () => sources,
         conflictSources: () => [],
-        deletions: () => [],
+        deletions: async () => [],
         confirm: context.confirm,
         observeEvents: (listener) => events.on(listener),
         downtimeOf: (id) => downtime.get(context.nodes.nameOf(id)),

@@ -165,6 +165,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   signedRecords?(standard: SignedRecordSource): SignedRecordSource;
   /** What users call the resource, if that is not its name. */
   displayNameOf?(name: string): string;
+  /** The same for the list of deletions, if only the spec tells it. */
+  titleOf?(this: void, spec: Spec): string;
   /** For the list of signed records: whether the feature asks `isUnderReview`, or obeys the limits of `unverified` edits. */
   readonly inReview?: "restricts" | "stops";
   readonly file?: FileOptions<Spec>;

@@ -124,6 +124,20 @@ it("refuses to undo the change of a secret", async () => {
   await expect(mesh.call(procedures.undo, { name })).rejects.toThrow("has been erased");
 });
 
+it("says in the list of deletions and at an undo that a deletion has erased the secret", async () => {
+  const { at, mesh, save } = await start();
+  await save("a", { name: "open" });
+  for (const each of [name, "open"]) await mesh.call(procedures.delete, { name: each });
+  const remedy = "Deleting the login erased its secret, so it has to be set up again";
+  const listed = (await at("a").deletions?.(mesh.caller().requester)) ?? [];
+  expect(Object.fromEntries(listed.map((each) => [each.title, each.remedy]))).toStrictEqual({
+    [name]: remedy,
+    open: undefined,
+  });
+  await expect(mesh.call(procedures.undo, { name })).rejects.toThrow(remedy);
+  expect(await mesh.call(procedures.undo, { name: "open" })).toMatchObject({ spec: { name: "open" } });
+});
+
 it("restores a lost edit with its secret", async () => {
   const { at, cardOf, mesh, settle } = await withConflict();
   mesh.heal();

@@ -117,6 +117,16 @@ export class SecretField<Spec extends object> {
     return text === undefined || call.isDryRun ? commit() : this.secrets.add({ text }, commit);
   }
 
+  /** Why a deleted resource cannot come back with this spec. The secret outlasts the deletion only in an edit that has lost to it. */
+  refusalAfterDeletion(id: string, spec: Spec): string | undefined {
+    const digest = secretDigestOf(spec);
+    const heads = this.#store.log.headsOf({ id, part: MAIN });
+    const isDeleted = heads[0]?.content === null;
+    if (!isDeleted || !digest || heads.some(({ content }) => secretDigestOf(content) === digest))
+      return undefined;
+    return `Deleting the ${this.#store.kind.noun} erased its secret, so it has to be set up again`;
+  }
+
   /** For the kind's backup part. */
   inBackups(): PartSecrets<Saved<Spec>> {
     const { kind } = this.#store;
@@ -194,7 +204,8 @@ export class SecretField<Spec extends object> {
       "FAILED_PRECONDITION",
       isKept
         ? `No running node has the secret of this edit. Start the nodes that are off, or make the edit by hand and discard this one`
-        : `That revision had another secret, which has been erased. Save the ${kind.noun} again with it`,
+        : (this.refusalAfterDeletion(id, spec) ??
+            `That revision had another secret, which has been erased. Save the ${kind.noun} again with it`),
     );
   }
 

@@ -50,9 +50,9 @@ export function withResources<Own extends object>(
       ...(own.signedRecords ?? []),
     ],
     conflicts: async () => [...stores.flatMap(conflictsOf), ...((await own.conflicts?.()) ?? [])],
-    deletions: (requester) => [
-      ...stores.flatMap((store) => deletionsOf(store, requester)),
-      ...(own.deletions?.(requester) ?? []),
+    deletions: async (requester) => [
+      ...(await Promise.all(stores.map((store) => deletionsOf(store, requester)))).flat(),
+      ...((await own.deletions?.(requester)) ?? []),
     ],
   };
 }
@@ -81,7 +81,11 @@ function standardProcedures(store: AnyStore): Implementation[] {
       return store.answer(nameOf(spec), call);
     },
     delete: (key, call) => store.delete(nameOf(key), call),
-    history: async (key, call) => ({ items: (await historyOf(store, nameOf(key), call)).map(presented) }),
+    async history(key, call) {
+      const items = (await historyOf(store, nameOf(key), call)).map(presented);
+      const initial = items.length === 0 ? null : store.present(store.behaviour.initial?.(nameOf(key)));
+      return { items, ...(initial && { initial }) };
+    },
     async undo(input, call) {
       await confirmed(store, input, call);
       return presented(

@@ -88,18 +88,17 @@ export function describeKind<Spec extends object>(
       expect(["a", "b", "joined-later"].map(read)).toEqual([specs[0], specs[0], specs[0]]);
     });
 
-    it(`lists a deleted ${kind.noun} with the key of its history, unless it needs none`, async () => {
-      const { featureAt, mesh, name, save, specs, storeAt } = await start();
-      const { behaviour, kind: declared } = storeAt("b");
-      const listed = () =>
-        featureAt("b")
-          .deletions?.(mesh.caller({ at: "b" }).requester)
-          .filter((deletion) => deletion.kind === kind.noun)
+    it(`lists a deleted ${kind.noun} with the key of its history`, async () => {
+      const { featureAt, mesh, name, run, save, specs, storeAt } = await start();
+      const { requester } = mesh.caller({ at: "b" });
+      const listed = async () =>
+        (await run(Promise.resolve(featureAt("b").deletions?.(requester))))
+          ?.filter((deletion) => deletion.kind === kind.noun)
           .map(({ key }) => kind.nameOf(key));
       await save("a", specs[0]);
-      expect(listed()).toEqual([]);
+      expect(await listed()).toEqual([]);
       await save("a", undefined);
-      expect(listed()).toEqual(declared.key.length === 0 || behaviour.initial ? [] : [name]);
+      expect(await listed()).toEqual(storeAt("b").behaviour.initial ? [] : [name]);
     });
 
     if (isFinal) describeFinal();

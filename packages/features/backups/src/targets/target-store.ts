@@ -28,6 +28,7 @@ export class TargetStore {
       isCautious: (spec) => spec === undefined,
       isGone: ({ spec }) => isAbsolute(spec.place) && trust.view.revocations.has(spec.node),
       describe: ({ node, place }) => `Backup target ${place} on ${nodes.nameOf(node)}`,
+      titleOf: ({ node, place }) => `${place} on ${nodes.nameOf(node)}`,
       parts: { fields: ["isRemoved"] },
       secret: {
         context,

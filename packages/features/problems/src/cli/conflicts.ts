@@ -32,10 +32,10 @@ async function plan(client: Caller, { id }: { readonly id: string }): Promise<st
 }
 
 /** Lines instead of a table, which would cut long values short. */
-function comparison({ current, differences, lost }: ConflictView): string {
+export function comparison({ current, differences, lost, versions }: ConflictView): string {
   const lines = [
-    `Lost:      ${lost}`,
-    `In effect: ${current}`,
+    `Lost:      ${lost}${authorOf(versions.lost)}`,
+    `In effect: ${current}${authorOf(versions.current)}`,
     ...differences.flatMap((each) => [
       "",
       each.field,
@@ -44,6 +44,11 @@ function comparison({ current, differences, lost }: ConflictView): string {
     ]),
   ];
   return `${lines.map(plainText).join("\n")}\n\n`;
+}
+
+/** A record of an earlier release may name no author. */
+function authorOf({ changedAt, changedBy }: ConflictView["versions"]["lost"]): string {
+  return `${changedBy ? `, by ${changedBy}` : ""}${changedAt ? `, at ${changedAt}` : ""}`;
 }
 
 function adviceOn({ id, needsPassword, remedy }: ConflictView): string {

@@ -1,5 +1,11 @@
 import { command, type FeatureCli } from "@pi-controller/cli-kit";
-import { dismissProblem, listDeletions, listProblems, restoreProblem } from "../contract/index.ts";
+import {
+  type DeletionView,
+  dismissProblem,
+  listDeletions,
+  listProblems,
+  restoreProblem,
+} from "../contract/index.ts";
 import { conflictCommands } from "./conflicts.ts";
 import { problemsText } from "./problems-text.ts";
 
@@ -27,10 +33,18 @@ export const cli: FeatureCli = {
       rows: ({ items }) => items,
       columns: [
         { title: "Kind", of: ({ kind }) => kind },
-        { title: "Name", of: ({ key }) => Object.values(key).join(" ") },
+        { title: "Name", of: ({ kind, title }) => (title === kind ? null : title) },
+        { title: "Undo takes", of: argumentsOf, isOptional: true },
         { title: "Deleted", of: ({ deletedAt }) => deletedAt },
         { title: "By", of: ({ deletedBy }) => deletedBy },
+        { title: "Cannot be undone", of: ({ remedy }) => remedy ?? null, isOptional: true },
       ],
     }),
   ],
 };
+
+/** Null if `undo` takes the name, or nothing. */
+function argumentsOf({ key, title }: DeletionView): string | null {
+  const text = Object.values(key).join(" ");
+  return text === "" || text === title ? null : text;
+}

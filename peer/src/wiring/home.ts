@@ -76,8 +76,8 @@ export function createHomeFeatures(
     deviceOf: (name) => devices.directory.get(name),
     keyOfCode: (code) => member.security.useCases.terminalLogins.tabletKeyOf(code),
   });
-  const endGrantsOf = async (kind: "devices" | "rules", name: string): Promise<void> => {
-    await endGrants(member, manifests[kind], name);
+  const endGrantsOf = async (kind: "devices" | "rules", name: string, exceptUser?: string): Promise<void> => {
+    await endGrants(member, manifests[kind], name, exceptUser);
     if (kind === "devices") await views.forgetDevice(name);
   };
   const devicesContext = context(manifests.devices);

@@ -47,7 +47,6 @@ import { diskWith } from "../../../packages/features/devices/src/testing/memory-
 // Members import these on first use, which would take real time.
 import "../../../packages/features/devices/src/changes/device-changes.ts";
 import "../../../packages/features/devices/src/migrations/pending-rename.ts";
-import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
 import { type Machine, newMachine } from "./machine.ts";
@@ -321,7 +320,11 @@ export class Home {
   }
 
   #servicesOf(index: number): Service[] {
-    return Object.values(this.#features.get(index) ?? {}).flatMap(({ services = [] }) => services);
+    const features = Object.values(this.#features.get(index) ?? {});
+    return [
+      ...features.flatMap(({ storageServices = [] }) => storageServices),
+      ...features.flatMap(({ services = [] }) => services),
+    ];
   }
 
   #createFeatures(
@@ -365,7 +368,6 @@ export class Home {
       "device-changes.json": machine.deviceChangesFile,
       "device-changes-applied.json": machine.appliedDeviceChangesFile,
       "rules.json": machine.rulesFile,
-      "rule-changes.json": machine.ruleChangesFile,
       "rule-changes-applied.json": machine.appliedChangesFile,
       "snapshots.json": machine.snapshotsFile,
     });
@@ -412,6 +414,10 @@ export class Home {
         ...context,
         nodes: knownNodes,
         state: memoryState(manifests.rules, disk, context),
+        // The store uses only `view` and `observe`.
+        trust: context.trust as never,
+        ownEdits: machine.ownEdits,
+        confirm: async () => {},
         evidence: { ...evidence, recallIntent },
         observePlace: () => () => {},
       },

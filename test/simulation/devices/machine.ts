@@ -1,4 +1,5 @@
 // What a simulated node keeps across its processes.
+import { MemoryEdits } from "@pi-controller/feature/testing/memory-edits";
 import { MemoryFile } from "../../../packages/features/devices/src/testing/memory-files.ts";
 
 export interface Machine {
@@ -6,7 +7,7 @@ export interface Machine {
   readonly statesFile: MemoryFile;
   readonly snapshotsFile: MemoryFile;
   readonly rulesFile: MemoryFile;
-  readonly ruleChangesFile: MemoryFile;
+  readonly ownEdits: MemoryEdits;
   readonly appliedChangesFile: MemoryFile;
   readonly deviceChangesFile: MemoryFile;
   readonly appliedDeviceChangesFile: MemoryFile;
@@ -23,7 +24,7 @@ export function newMachine(): Machine {
     statesFile: new MemoryFile(),
     snapshotsFile: new MemoryFile(),
     rulesFile: new MemoryFile(),
-    ruleChangesFile: new MemoryFile(),
+    ownEdits: new MemoryEdits(),
     appliedChangesFile: new MemoryFile(),
     deviceChangesFile: new MemoryFile(),
     appliedDeviceChangesFile: new MemoryFile(),

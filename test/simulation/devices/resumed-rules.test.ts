@@ -5,7 +5,7 @@ import { clearStop, stopPins } from "@pi-controller/pins/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
 import type { Action, ActionOf, RuleInput } from "@pi-controller/rules/contract";
 import { manifest } from "@pi-controller/rules/manifest";
-import { migrate } from "@pi-controller/rules/migrations";
+import { migrateRules } from "@pi-controller/rules/migrations";
 import { silentLogger } from "@pi-controller/runtime";
 import { MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -387,7 +387,7 @@ describe("a migrated checkpoint", () => {
       const pause = { next: 2, startedAtMs: snapshot.data.progress.startedAtMs, wasTimeKnown: true };
       const disk = new MemoryDisk();
       disk.texts.set("rules.json", JSON.stringify({ rules: [{ ...rule, checkpoint: { pause } }] }));
-      await migrate({ logger: silentLogger, paths: {}, state: memoryState(manifest, disk) });
+      await migrateRules({ logger: silentLogger, paths: {}, state: memoryState(manifest, disk) });
       await rulesFile.write(disk.texts.get("rules.json") ?? "");
       await home.run(MINUTE_MS);
     });

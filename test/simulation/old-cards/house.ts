@@ -23,14 +23,13 @@ import "../../../packages/features/devices/src/local/local-devices.ts";
 import "../../../packages/features/devices/src/snapshots/inheritance.ts";
 import "../../../packages/features/devices/src/remote/remote-states.ts";
 import "../../../packages/features/devices/src/restoring.ts";
-import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import "../../../packages/features/rules/src/node/local-rules.ts";
 import "../../../packages/features/rules/src/registry.ts";
 import type { FeatureParts } from "../../../peer/src/member/core.ts";
 import { rulesPorts } from "../../../peer/src/member/rules-ports.ts";
 import { noAlerts } from "../devices/no-alerts.ts";
 import { signaturesBy } from "../outputs/home-features.ts";
-import { stateOn } from "../outputs/state-files.ts";
+import { ownEditsOn, stateOn } from "../outputs/state-files.ts";
 import { beDeterministic } from "../world/determinism.ts";
 import type { CardImage, SimulatedMachine } from "../world/simulated-machine.ts";
 import { World } from "../world/world.ts";
@@ -209,6 +208,8 @@ function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: Pins
     {
       ...context,
       state: stateOn(machine, manifests.rules, context),
+      ownEdits: ownEditsOn(machine),
+      confirm: async () => {},
       signatures: signaturesBy(context.evidence),
     },
     { ...rulesPorts(parts), ...ports, devices: devices.directory, stopsChecked: () => pins.local.owner() },

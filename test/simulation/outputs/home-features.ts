@@ -14,13 +14,12 @@ import "../../../packages/features/devices/src/api/devices-api.ts";
 import "../../../packages/features/devices/src/local/local-devices.ts";
 import "../../../packages/features/devices/src/snapshots/inheritance.ts";
 import "../../../packages/features/devices/src/remote/remote-states.ts";
-import "../../../packages/features/rules/src/changes/rule-changes.ts";
 import "../../../packages/features/rules/src/node/local-rules.ts";
 import "../../../packages/features/rules/src/registry.ts";
 import { noAlerts } from "../devices/no-alerts.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import { between, type Room } from "./house.ts";
-import { stateOn, stateTextOn } from "./state-files.ts";
+import { ownEditsOn, stateOn, stateTextOn } from "./state-files.ts";
 
 export interface HomeComponents {
   readonly machine: SimulatedMachine;
@@ -79,6 +78,8 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
       ...context,
       signatures,
       timeZone,
+      ownEdits: ownEditsOn(machine),
+      confirm: async () => {},
       state: stateOn(machine, manifests.rules, {
         ...context,
         onWritten: (name) => name === manifests.rules.stateFiles.rules.name && onRulesWritten?.(),

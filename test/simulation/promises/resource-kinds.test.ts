@@ -11,7 +11,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["device-change", "The wiring of a device whose node is off", "devices/src/changes/pending.test.ts"],
   ["job", "a schedule", "jobs/src/conflicts.test.ts"],
   ["node-template", "a node template", "templates/src/templates.test.ts"],
-  ["rule-change", "a rule", "rules/src/changes/splits.test.ts"],
+  ["rule-change", "a rule", "rules/src/splits.test.ts"],
 ];
 
 /** The kinds by their reason. */

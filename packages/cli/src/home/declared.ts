@@ -17,6 +17,7 @@ import {
   itemSchemaOf,
   secretVariableOf,
 } from "@pi-controller/procedures/resource-file";
+import { ruleResource } from "@pi-controller/rules/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
 import { type ViewSpec, views as viewsKind } from "@pi-controller/views/contract";
 import * as z from "zod";
@@ -78,7 +79,8 @@ export const nodes: Section<DeclaredItem<NodeNaming>> = {
 /** The sections of all other kinds, in order of their keys. */
 export const declaredSections: readonly Section[] = kinds
   .filter(
-    ({ kind }) => ![viewsKind, meshLocation, meshTimeZone, nodeNaming].some((each) => each.kind === kind),
+    ({ kind }) =>
+      ![viewsKind, ruleResource, meshLocation, meshTimeZone, nodeNaming].some((each) => each.kind === kind),
   )
   .map(sectionOf)
   .toSorted((one, other) => one.key.localeCompare(other.key, "en"));

@@ -1,4 +1,4 @@
-// Whether each node has applied the latest version of a resource. See "Resources that run on nodes" in RESOURCES.md.
+// Whether each node has applied the latest version of a resource. See "Kinds that run on nodes" in resources/README.md.
 import { isDeepStrictEqual } from "node:util";
 import {
   type Collection,

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { rulesBackupPart } from "./backup-part.ts";
 import { deleteRule } from "./contract/index.ts";
 import type { RulesContext } from "./ports.ts";
-import { type PublishedRule, rulesCollection } from "./published.ts";
+import { type PublishedRule, publishedRules, rulesCollection } from "./published.ts";
 import { type Body, block, is } from "./testing/sample-rules.ts";
 import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
 
@@ -25,7 +25,8 @@ async function backUp(
   const copy = components.documents.node(HOUSE).collection(rulesCollection).all().map(change);
   const node = (id: string) => ({ collection: () => ({ all: () => (id === HOUSE ? copy : []) }) });
   const documents = { mesh: components.documents.mesh, node } as unknown as RulesContext["documents"];
-  const saved = part.schema.parse(await rulesBackupPart({ ...components, documents }).save());
+  const changes = { intended: () => publishedRules({ ...components, documents }), has: () => true };
+  const saved = part.schema.parse(await rulesBackupPart({ ...components, documents }, changes).save());
   const request = {
     calls: home.callsAt(SHED),
     context: home.as("ada"),

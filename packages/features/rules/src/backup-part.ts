@@ -29,7 +29,6 @@ import { asMigrated, fromOldBackup } from "./migrations/old-copies.ts";
 import type { RulesContext } from "./ports.ts";
 import {
   type Copies,
-  changesCollection,
   currentSpec,
   groupCopies,
   isComplete,
@@ -54,6 +53,13 @@ type Saved = z.infer<typeof savedSchema>;
 
 type Components = Pick<RulesContext, "documents" | "timeZone"> & VerifierComponents;
 
+interface Changes {
+  /** The nodes' copies as pending changes will leave them. */
+  intended(): readonly PlacedRule[];
+  /** Whether the store has an edit of the rule. */
+  has(name: string): boolean;
+}
+
 /** How a rule comes back. */
 interface Restored {
   readonly caveat: string;
@@ -66,15 +72,9 @@ const UNCONFIRMED = ", disabled because it restarts or shuts down nodes: enable 
 const STILL_BLOCKING =
   ", enabled because it is a block, although it was suspended or its signature could not be verified: review it";
 
-/**
- * There is no `restore`, because a rule needs the signature of a user who is logged in.
- *
- * @param intended the nodes' copies as pending changes will leave them
- */
-export function rulesBackupPart(
-  context: Components,
-  intended: () => readonly PlacedRule[] = () => publishedRules(context),
-): BackupPart<Saved> {
+/** There is no `restore`, because a rule needs the signature of a user who is logged in. */
+export function rulesBackupPart(context: Components, changes?: Changes): BackupPart<Saved> {
+  const intended = () => changes?.intended() ?? publishedRules(context);
   const current = () => groupCopies(intended());
   return {
     name: "rules",
@@ -85,14 +85,14 @@ export function rulesBackupPart(
     schema: savedSchema.overwrite(fromOldBackup),
 
     async save() {
-      const saved = await savedOf(context, current());
+      const saved = await savedOf(context, current(), changes);
       return saved.rules.length === 0 ? undefined : saved;
     },
 
     async ofNode({ id }, earlier) {
       const all = current();
       const own = all.filter((copies) => copies.some((copy) => involves(copy, id)));
-      const { following = [], nodeNames, rules, unverified = [] } = await savedOf(context, own);
+      const { following = [], nodeNames, rules, unverified = [] } = await savedOf(context, own, changes);
       const isGone = (name: string): boolean => !all.some(([{ spec }]) => spec.name === name);
       return {
         nodeNames,
@@ -193,7 +193,7 @@ function specToSave({ timeZone }: Components, rule: PublishedRule): RuleSpec {
   return withoutPlacement(currentSpec(rule, timeZone()));
 }
 
-async function savedOf(context: Components, all: readonly Copies[]): Promise<Saved> {
+async function savedOf(context: Components, all: readonly Copies[], changes?: Changes): Promise<Saved> {
   const rules: RuleSpec[] = [];
   const unverified: string[] = [];
   for (const [latest] of all) {
@@ -202,8 +202,7 @@ async function savedOf(context: Components, all: readonly Copies[]): Promise<Sav
     const { verifiedSpec } = await import("./verified-spec.ts");
     const spec = latest.spec.enabled ? await verifiedSpec(context, latest) : latest.spec;
     if (spec === undefined || (spec.enabled && latest.isSuspended)) unverified.push(latest.spec.name);
-    const hasChange =
-      context.documents.mesh.collection(changesCollection).get(latest.spec.name) !== undefined;
+    const hasChange = changes?.has(latest.spec.name) === true;
     rules.push(
       specToSave(context, { ...latest, spec: asMigrated(spec ?? latest.spec, latest.spec, hasChange) }),
     );

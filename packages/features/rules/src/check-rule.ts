@@ -248,8 +248,7 @@ export function movedOutput(
 ): string | undefined {
   for (const output of outputsOf(share)) {
     const { node: home = node, renamedTo: name = output } = devices.get(output) ?? {};
-    if (home !== node)
-      return `${name} is on ${nodes.nameOf(home)}, not on ${nodes.nameOf(node)}`;
+    if (home !== node) return `${name} is on ${nodes.nameOf(home)}, not on ${nodes.nameOf(node)}`;
   }
   return undefined;
 }

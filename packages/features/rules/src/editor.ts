@@ -1,20 +1,39 @@
 import { canonicalJson } from "@pi-controller/document";
+import {
+  countDown,
+  type Delivery,
+  type DeliveryOptions,
+  explained,
+  nothingChanged,
+} from "@pi-controller/feature/resources";
+import { deleterByName } from "@pi-controller/feature/signing";
 import { followsAfterSave } from "@pi-controller/feature/zone-followers";
 import { type CallContext, demand, endDryRun, requireRevision } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { NEEDS_PENDING, NODE_DOWN } from "@pi-controller/schema/save-pending";
-import { digestOfSpec, fingerprintOf, rightToMake, specOfChange, targetsOf } from "./changes/change.ts";
-import { type Answers, Delivery, type Request } from "./changes/delivery.ts";
-import { publishedAt, type RuleState } from "./changes/progress.ts";
-import type { RuleChanges } from "./changes/rule-changes.ts";
+import { earlierEdit } from "./cancellation.ts";
+import {
+  digestOfSpec,
+  fingerprintOf,
+  type Request,
+  requestOf,
+  rightToMake,
+  specOfChange,
+  targetsOf,
+} from "./change.ts";
 import { placeProblems } from "./check-condition.ts";
 import { checkFailsSafe, checkFormulas, checkRule } from "./check-rule.ts";
 import {
+  type ChangedRule,
   devicesOf,
   needsPassword,
+  type Rule,
+  type RuleEdit,
   type RuleRequest,
   type RuleSpec,
   rightsToRun,
+  ruleInTimeZone,
+  ruleSchema,
   ruleWithTimeZone,
   specOf,
   timeZoneOfRule,
@@ -22,10 +41,11 @@ import {
 } from "./contract/index.ts";
 import * as messages from "./messages.ts";
 import { withOnStale } from "./migrations/old-copies.ts";
-import { absentAmong, awaitSequence, briefly, countDown, hasCode, nothingChanged } from "./node-calls.ts";
+import { forgetWithdrawals } from "./migrations/withdrawals.ts";
+import { awaitSequence, deleteAt, disableAt, hasCode } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
+import { awaitedCopies, type RuleState } from "./progress.ts";
 import {
-  type ChangedRule,
   type Copies,
   currentSpec,
   isShared,
@@ -34,13 +54,18 @@ import {
   type PlacedSpec,
   withoutPlacement,
 } from "./published.ts";
-import { demandEffects, deviceOfRule, mayDeleteWithoutGrants } from "./rights.ts";
+import { demandEffects, deviceOfRule } from "./rights.ts";
+import { requireMeshRoom } from "./room.ts";
+import type { RuleChanges } from "./rule-changes.ts";
 import { divide, nodesWatchedBy } from "./shares.ts";
 import { signRule, signText } from "./signing.ts";
 
 export interface EditorComponents extends RulesComponents {
   readonly changes: RuleChanges;
 }
+
+/** The rule as each node that has applied an edit shows it. */
+export type Answers = ReadonlyMap<NodeId, Rule | null>;
 
 interface SaveOptions {
   readonly allowPending?: boolean | undefined;
@@ -127,17 +152,24 @@ export class Editor {
         ? await signText({ ...spec, enabled: false }, lead, call).catch(() => undefined)
         : undefined;
     const request = rule && { rule: { ...rule, ...(followsZone && { followsZone }) } };
-    return this.#delivery(state, { action: "disable", ...request }, call).withdraw({ allowPending: true });
+    const delivery = this.#delivery(state, { name, action: "disable", ...request }, call, {
+      mayWaitFor: () => true,
+    });
+    const disableOne = (node: NodeId) => disableAt(this.#components, { name, node }, call);
+    return delivery.store().then(
+      () => answersOf(delivery),
+      (error: unknown) => this.#stopWithoutEdit(state, delivery, disableOne, error),
+    );
   }
 
   async delete(name: string, options: SaveOptions, call: CallContext): Promise<void> {
-    const { changes, clock, endGrants, nodes } = this.#components;
+    const { clock, endGrants, nodes } = this.#components;
     const rest = countDown(clock, call);
     const absentNodes = await this.#absentNodesOf(name, call);
     const isAbsent = ({ node }: PlacedRule): boolean => absentNodes.includes(node);
     const state = this.#toDelete(name, call);
     const device = deviceOfRule(this.#components, name);
-    // A node that is down checks the deletion when it is back, and by then a right for this name alone has ended.
+    // A node that is down checks the deletion when it is back, and by then the rights for its thermostat have ended.
     if (state.running.some(isAbsent)) demand(call.requester, { verb: "delete", resource: "rules" });
     this.#demandControl(state, call);
     const copies = [...state.running, ...state.intended];
@@ -150,29 +182,21 @@ export class Editor {
         NEEDS_PENDING,
       );
     endDryRun(call);
-    const end = async (): Promise<void> => {
-      await endGrants?.("rules", name);
-      if (device !== undefined) await endGrants?.("devices", device);
-    };
-    const needsNoGrants = copies.every(({ spec }) =>
-      mayDeleteWithoutGrants(this.#components, call.requester, spec),
+    const mayWaitFor = (node: NodeId) => allowPending || absentNodes.includes(node);
+    const delivery = this.#delivery(state, undefined, rest(), { absentNodes, mayWaitFor });
+    await delivery.check();
+    const deleteOne = (node: NodeId) => deleteAt(this.#components, { name, node }, call).then(() => null);
+    const isStored = await delivery.store().then(
+      () => true,
+      (error: unknown) => this.#stopWithoutEdit(state, delivery, deleteOne, error).then(() => false),
     );
-    const needsRecord = state.waiting.length > 0 || copies.some(isAbsent);
-    // Grants end first, so that a crash cannot leave them behind, unless the deletion could then fail.
-    const endsFirst = needsNoGrants && !needsRecord && (await this.#wouldBeDeleted(state, call));
-    if (endsFirst) await end();
     try {
-      await this.#delivery(changes.stateOf(name), { action: "delete" }, rest()).withdraw({
-        absentNodes,
-        allowPending,
-      });
-    } catch (error) {
-      const isGone = changes.stateOf(name).intended.length === 0;
-      if (isGone && needsNoGrants && !endsFirst) await end();
-      throw error;
+      if (isStored) await delivery.send();
+    } finally {
+      // A stored deletion takes effect sooner or later, even if a node has failed.
+      await endGrants?.("rules", name, deleterByName(call, "rules"));
+      if (device !== undefined) await endGrants?.("devices", device);
     }
-    if (!endsFirst) await end();
-    call.tell?.({ isPending: needsRecord && changes.stateOf(name).waiting.length > 0 });
   }
 
   /** Goes back to what all nodes ran before the pending change. */
@@ -181,19 +205,44 @@ export class Editor {
     if (state.intended.length + state.waiting.length === 0) throw notFound(name);
     if (state.waiting.length === 0)
       throw new MeshError("FAILED_PRECONDITION", `The rule ${name} has no pending change`);
-    const request = await this.#undoing(state, call);
-    demand(call.requester, rightToMake({ ...request, name }));
+    const request = await earlierEdit(this.#components, state, call);
+    demand(call.requester, rightToMake(requestOf(name, request)));
     // No text is signed or checked for `keep`, although it brings a rule back.
-    const kept = request.action === "keep" ? this.#awaitedCopies(state) : [];
+    const kept = request?.action === "keep" ? awaitedCopies(this.#components, state) : [];
     for (const { spec } of kept.filter((copy) => copy.spec.enabled))
       for (const access of rightsToRun(spec, this.#components.rights)) demand(call.requester, access);
     // The nodes that have not applied the change keep what they run, so nothing ends there.
     const untouched = state.waiting.map(({ node }) => node);
     const running = state.running.filter(({ node }) => !untouched.includes(node));
-    const earlier = specOfChange({ ...request, name });
+    const earlier = request && specOfChange(request);
     this.#demandControl({ running, intended: state.intended }, call, earlier);
     this.#requireDevices(state, earlier === undefined ? kept.map(({ spec }) => spec) : [earlier]);
-    await this.#delivery(state, { ...request, isCancellation: true }, call).cancel();
+    const delivery = this.#delivery(state, request && { ...request, isCancellation: true }, call, {
+      mayWaitFor: () => true,
+    });
+    await delivery.store();
+    await forgetWithdrawals(this.#components, state.change);
+    await delivery.send();
+  }
+
+  /** Makes an edit from the history or from a conflict as an ordinary one, so that it is checked and placed again. */
+  async saveAgain(request: Request, call: CallContext): Promise<unknown> {
+    const { action, name, rule } = request;
+    const options = { allowPending: true };
+    const spec = specOfChange(request);
+    if (spec === undefined) {
+      demand(call.requester, rightToMake(request));
+      if (action === "delete") return this.delete(name, options, call);
+      if (action !== "disable") throw new MeshError("FAILED_PRECONDITION", "That change has no text to save");
+      endDryRun(call);
+      return this.disable(name, call);
+    }
+    const text = rule?.followsZone
+      ? ruleInTimeZone(withoutPlacement(spec), undefined)
+      : withoutPlacement(spec);
+    const exists = this.#components.changes.stateOf(name).intended.length > 0;
+    demand(call.requester, rightToMake({ action: exists ? "update" : "create", name }));
+    return exists ? this.update(text, options, call) : this.create(text, options, call);
   }
 
   /** @throws MeshError FAILED_PRECONDITION if going back to the `earlier` texts would bring back the name of a device that is gone */
@@ -209,38 +258,35 @@ export class Editor {
     );
   }
 
-  #absentNodesOf(name: string, call: CallContext): Promise<NodeId[]> {
-    const { running, waiting } = this.#components.changes.stateOf(name);
-    const holders = [...running, ...waiting].map(({ node }) => node);
-    return absentAmong(this.#components, { name, holders }, call);
+  /** Those of a rule's nodes that are down or do not answer. */
+  async #absentNodesOf(name: string, call: CallContext): Promise<NodeId[]> {
+    const { changes } = this.#components;
+    const { running, waiting } = changes.stateOf(name);
+    const holders = [...new Set([...running, ...waiting].map(({ node }) => node))];
+    const isAbsent = await Promise.all(holders.map((node) => changes.onNodes.isAbsent(node, call)));
+    return holders.filter((_node, index) => isAbsent[index]);
   }
 
-  /** False if one of the rule's nodes would refuse its deletion, or cannot tell. */
-  async #wouldBeDeleted({ name, running }: RuleState, call: CallContext): Promise<boolean> {
-    const checks = running.map(({ node }) =>
-      this.#components.calls.call(messages.checkDeleteAtNode, { node, name }, briefly(call)),
-    );
-    return (await Promise.allSettled(checks)).every(({ status }) => status === "fulfilled");
-  }
-
-  async #undoing({ change, name, running, waiting }: RuleState, call: CallContext): Promise<Request> {
-    if (change?.earlier === null) return { action: "delete" };
-    const { followsZone, nodes: [lead = ""] = [] } = change?.earlierRule ?? {};
-    const candidates = [
-      { followsZone, node: lead, spec: specOfChange({ name, rule: change?.earlierRule }) },
-      ...waiting.map(({ node }) => ({ ...publishedAt(this.#components, node, name), node })),
-    ];
-    for (const each of candidates) {
-      if (each.spec === undefined || digestOfSpec(each.spec) !== change?.earlier) continue;
-      const rule = await signRule(this.#components, each.spec, each.node, call);
-      return { action: "update", rule: { ...rule, ...(each.followsZone && { followsZone: true }) } };
-    }
-    const concerned = [...running.map(({ node }) => node), ...Object.keys(change?.replaces ?? {})];
-    if (concerned.every((node) => waiting.some((each) => each.node === node))) return { action: "keep" };
-    throw new MeshError(
-      "FAILED_PRECONDITION",
-      "Some of the rule's nodes have applied the change, and its earlier version is not known. Save the rule as it should be",
-    );
+  /**
+   * A login that cannot sign, or a disk that takes no edit, must not keep anybody from stopping a rule.
+   *
+   * @throws the `cause` if a node is down or an earlier change is still pending, because only an edit settles those
+   */
+  async #stopWithoutEdit(
+    { waiting }: RuleState,
+    { absent, holders }: Delivery<RuleEdit>,
+    stopAt: (node: NodeId) => Promise<Rule | null>,
+    cause: unknown,
+  ): Promise<Answers> {
+    const live = Object.keys(holders).filter((node) => !absent.has(node));
+    const stops = live.map(async (node) => [node, await stopAt(node)] as const);
+    await Promise.allSettled(stops);
+    const answers = new Map(await Promise.all(stops));
+    if (absent.size + waiting.length === 0) return answers;
+    if (live.length === 0) throw cause;
+    const names = live.map((node) => this.#components.nodes.nameOf(node)).join(" and ");
+    const rest = absent.size > 0 ? "not on its nodes that are down" : "its earlier change is still pending";
+    throw explained(cause, `The rule was stopped on ${names}, but ${rest}`);
   }
 
   async #save(
@@ -249,7 +295,7 @@ export class Editor {
     options: SaveOptions,
     call: CallContext,
   ): Promise<Answers> {
-    const { nodes, timeZone } = this.#components;
+    const { changes, nodes, timeZone } = this.#components;
     const [latest] = latestFirst(state.intended);
     const before = latest && currentSpec(latest, timeZone());
     const spec = await this.checked(request, call, before);
@@ -257,12 +303,20 @@ export class Editor {
     if (needsPassword(spec) && options.isConfirmed !== true) await this.#confirm(options.password, call);
     const signed = await this.#placeAndSign(spec, latest?.node ?? nodes.self, call);
     const rule = this.#followsZone(request, latest) ? { ...signed, followsZone: true as const } : signed;
-    const delivery = this.#delivery(
-      state,
-      { action: latest === undefined ? "create" : "update", rule },
-      call,
+    const edit: RuleEdit = { name: spec.name, action: latest === undefined ? "create" : "update", rule };
+    requireMeshRoom(
+      changes.onNodes.all().flatMap((each) => each.spec ?? []),
+      edit,
     );
-    const answers = await delivery.save({ ...options, allowPending: options.allowPending === true });
+    // A rule on several nodes does not wait for one that only loses its share.
+    const isLeftBehind = (node: NodeId) =>
+      !rule.nodes.includes(node) && (rule.nodes.length > 1 || isShared(state.running));
+    const mayWaitFor = (node: NodeId) => options.allowPending === true || isLeftBehind(node);
+    const delivery = this.#delivery(state, edit, call, { absentNodes: options.absentNodes, mayWaitFor });
+    await delivery.check();
+    endDryRun(call);
+    await delivery.store();
+    const answers = await answersOf(delivery);
     const atLead = answers.get(rule.nodes[0] ?? "");
     if (atLead) await awaitSequence(this.#components, atLead);
     return answers;
@@ -305,8 +359,21 @@ export class Editor {
     return spec;
   }
 
-  #delivery(state: RuleState, request: Request, call: CallContext): Delivery {
-    return new Delivery(this.#components, state, request, call);
+  /** A rule's entity tag is not the store's revision; see `revisionOf`. */
+  #delivery(
+    state: RuleState,
+    edit: RuleEdit | undefined,
+    call: CallContext,
+    options: DeliveryOptions,
+  ): Delivery<RuleEdit> {
+    const { name, revision, running, waiting } = state;
+    const hasOwnVersion = waiting.length === 0 && running.length > 0 && verifiedTextOf(state) === undefined;
+    return this.#components.changes.onNodes.delivery(
+      name,
+      edit && { ...edit, ...(hasOwnVersion && { replacesOwnVersion: true }) },
+      { ...call, ifMatch: [revision], tell: ({ revision: _revision, ...facts }) => call.tell?.(facts) },
+      options,
+    );
   }
 
   /** @throws MeshError NOT_FOUND; FAILED_PRECONDITION if the caller has read another revision */
@@ -321,15 +388,7 @@ export class Editor {
   #toDelete(name: string, call: CallContext): RuleState {
     const state = this.#components.changes.stateOf(name);
     if (state.intended.length > 0 || state.waiting.length === 0) return this.#existing(name, call);
-    return { ...state, running: this.#awaitedCopies(state) };
-  }
-
-  /** What the nodes that have not applied the latest change have published. */
-  #awaitedCopies({ name, waiting }: RuleState): PlacedRule[] {
-    return waiting.flatMap(({ node }) => {
-      const copy = publishedAt(this.#components, node, name);
-      return copy === undefined ? [] : [{ ...copy, node }];
-    });
+    return { ...state, running: awaitedCopies(this.#components, state) };
   }
 
   /** A pending version counts too, so that its block cannot be taken back by somebody who may not end it. */
@@ -373,6 +432,11 @@ export class Editor {
     const placed = shares.length > 1 ? { ...spec, placement: { version: newId(), shares } } : spec;
     return signRule(this.#components, placed, shares[0].node, call);
   }
+}
+
+async function answersOf(delivery: Delivery<RuleEdit>): Promise<Answers> {
+  const answers = await delivery.send();
+  return new Map(Array.from(answers, ([node, answer]) => [node, ruleSchema.nullable().parse(answer)]));
 }
 
 /** For entity tags. It follows the text, so that it also changes with an edit that has left no record, and not when a node applies one. */

@@ -1,13 +1,13 @@
 import type { DeviceUse, MeshAlarms } from "@pi-controller/device-model";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
-import { LazyService, RecordLoader } from "@pi-controller/feature/lazy-service";
+import { LazyService } from "@pi-controller/feature/lazy-service";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
+import { type ResourceContext, withResources } from "@pi-controller/feature/resources";
 import { type CallContext, within } from "@pi-controller/procedures";
-import { backgroundService, Emitter, type Unsubscribe } from "@pi-controller/runtime";
+import { backgroundService, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
-import type { RuleChanges } from "./changes/rule-changes.ts";
 import { blocksOf, devicesOf, neededInputsOf, outputsOf, usesOf } from "./contract/index.ts";
 import type { DeviceChange } from "./follow-devices.ts";
 import type { manifest } from "./manifest.ts";
@@ -19,8 +19,9 @@ import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
 import type { Mandate, PowerRequest } from "./power-mandate.ts";
 import { ruleProblems } from "./problems/source.ts";
 import { ruleProcedures } from "./procedures.ts";
-import { changesCollection, type PlacedRule, publishedRules, rulesCollection } from "./published.ts";
+import { type PlacedRule, REPORTS, rulesCollection } from "./published.ts";
 import type { Registry } from "./registry.ts";
+import { RuleChanges } from "./rule-changes.ts";
 import type { TemplateRules } from "./template-instances.ts";
 
 export interface RulesFeature extends Feature {
@@ -52,7 +53,7 @@ export interface RulesFeature extends Feature {
   observeOwn(listener: () => void): Unsubscribe;
 }
 
-type Context = RuleSignaturesContext & Pick<FeatureContext<typeof manifest>, "state">;
+type Context = ResourceContext & RuleSignaturesContext & Pick<FeatureContext<typeof manifest>, "state">;
 
 /** Outputs wait for the rules, so a disk or a peer that hangs must not keep those from starting. */
 const APPLY_WITHIN_MS = 10_000;
@@ -71,7 +72,13 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
     lostRules.suspend();
     started.resolve({ wereOutputsKept });
   };
-  const changes: ChangesLoader = new ChangesLoader({ ...components, local: () => local.load() });
+  const changes: RuleChanges = new RuleChanges({
+    ...components,
+    local: () => local.load(),
+    saveAgain: async (request, call) => (await registry()).editor.saveAgain(request, call),
+  });
+  let catchingUp: Promise<void> | undefined;
+  const caughtUp = () => (catchingUp ??= catchUpAtStart(components, changes));
   const local: LazyService<LocalRules> = new LazyService("rules", async () => {
     const { LocalRules, repairRules, rulesFormat } = await import("./node/local-rules.ts");
     file = context.state.open("rules", rulesFormat);
@@ -79,7 +86,7 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
     return new LocalRules(
       {
         ...components,
-        catchUp: () => changes.caughtUp(),
+        catchUp: caughtUp,
         newerCopy: () => newerCopy,
         lostRules,
         onRunning,
@@ -107,55 +114,48 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
   let loadedRegistry: Registry | undefined;
   const registry = async (): Promise<Registry> => {
     const module = await import("./registry.ts");
-    const service = await changes.load();
-    loadedRegistry ??= new module.Registry({ ...components, changes: service });
+    loadedRegistry ??= new module.Registry({ ...components, changes });
     return loadedRegistry;
   };
-  return {
+  return withResources([changes.store], {
     ...partsOfChanges(changes, components),
     ...partsForTemplates({ ...components, local: () => local.load() }),
-    started: () =>
-      started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : changes.caughtUp())),
-    blocks: (removedNode) => blocksAmong([...changes.intended(), ...changes.strandedOn(removedNode)]),
+    started: () => started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : caughtUp())),
     async follow(change, call) {
       if (changes.intended().length === 0 && change.removedNode === undefined) return [];
       const { followDevices } = await import("./follow-devices.ts");
-      return followDevices({ ...components, changes: await changes.load() }, change, call);
+      return followDevices({ ...components, changes }, change, call);
     },
-    catchUp: async () => (await changes.ifUsed())?.catchUp().catch(() => undefined),
+    catchUp: () => changes.onNodes.catchUp(),
     alarms: meshAlarms({
       ...context,
       rules: () => changes.afterStops(),
-      observeChanges: (listener) => changes.changed.on(listener),
+      observeChanges: (listener) => changes.store.observe(() => listener()),
       isSuspended: (name) => local.loaded?.find(name)?.status === "suspended",
     }),
-    procedures: ruleProcedures(
-      registry,
-      () => local.load(),
-      () => changes.load(),
-    ),
+    procedures: [...ruleProcedures(registry, () => local.load()), ...changes.onNodes.procedures],
     services: [local, changes, stored],
     problems: ruleProblems({
       ...components,
       lostRules,
       local: () => local.loaded,
       isLoading: () => isLoading,
-      states: () => changes.loaded?.states() ?? [],
+      changes,
     }),
     beforeStop(stop) {
       stopping = stop;
     },
-    backupParts: [rulesBackupPart(components, () => changes.intended())],
+    backupParts: [rulesBackupPart(components, changes)],
     oldCardPart: {
       name: "rules",
-      collections: [rulesCollection, reportsCollection(changesCollection)],
+      collections: [rulesCollection, reportsCollection(REPORTS)],
       async applyNewerCopy(copy) {
         newerCopy = copy;
         await loaded.promise;
         if (context.state.exists("rules")) await (await local.load()).applyNewerCopy(copy);
       },
     },
-  };
+  });
 }
 
 /** Nothing is left of a file that was damaged throughout, but its rules can be repaired. */
@@ -164,11 +164,14 @@ function hasStoredRules({ state }: Context): boolean {
 }
 
 function partsOfChanges(
-  changes: ChangesLoader,
+  changes: RuleChanges,
   components: Context & RulesPorts,
-): Pick<RulesFeature, "isInUse" | "isStopping" | "mandate" | "references" | "uses"> &
-  Pick<Required<Feature>, "conflicts" | "signedRecords"> {
+): Pick<RulesFeature, "blocks" | "isInUse" | "isStopping" | "mandate" | "references" | "uses"> {
   return {
+    blocks(removedNode) {
+      const stranded = removedNode === undefined ? [] : changes.strandedOn(removedNode);
+      return blocksAmong([...changes.intended(), ...stranded.flatMap(({ intended }) => intended)]);
+    },
     uses: () =>
       usesOf(
         changes.afterStops().map(({ spec }) => spec),
@@ -176,7 +179,7 @@ function partsOfChanges(
       ),
     async mandate(request) {
       const { verifyMandate } = await import("./power-mandate.ts");
-      return verifyMandate(components, request, (await changes.load()).stateOf(request.rule).change);
+      return verifyMandate(components, request, changes.stateOf(request.rule).change);
     },
     isInUse: () => changes.intended().length > 0,
     references: () => changes.intended().map(referencesOf),
@@ -184,14 +187,12 @@ function partsOfChanges(
       !changes
         .afterStops()
         .some((copy) => copy.node === node && copy.spec.name === name && copy.spec.enabled),
-    signedRecords: [
-      { kind: "rule-change", list: async () => (await changes.ifUsed())?.signedRecords() ?? [] },
-    ],
-    conflicts: async () => (await changes.ifUsed())?.records.conflicts() ?? [],
   };
 }
 
-function partsForTemplates(components: LoaderComponents): Pick<RulesFeature, "forTemplates" | "observeOwn"> {
+function partsForTemplates(
+  components: Context & RulesPorts & { readonly local: () => Promise<LocalRules> },
+): Pick<RulesFeature, "forTemplates" | "observeOwn"> {
   return {
     forTemplates: async () => new (await import("./template-instances.ts")).TemplateRules(components),
     observeOwn: (listener) => components.documents.own.collection(rulesCollection).observe(() => listener()),
@@ -213,70 +214,17 @@ function blocksAmong(rules: readonly PlacedRule[]): ReturnType<RulesFeature["blo
     }));
 }
 
-type LoaderComponents = Context & RulesPorts & { readonly local: () => Promise<LocalRules> };
-
-/** Loads the changes of rules as soon as there is one, so that its signature is verified while it is valid. */
-class ChangesLoader extends RecordLoader<RuleChanges> {
-  readonly changed = new Emitter<void>((error) =>
-    this.#components.logger.error({ error }, "A listener for rules failed"),
+/** See `LocalRulesComponents.catchUp`. */
+async function catchUpAtStart(components: Context & RulesPorts, changes: RuleChanges): Promise<void> {
+  const { caughtUp, clock, devices, logger, prepareTemplates, stopsChecked } = components;
+  // A node whose pins have failed can switch nothing on, and so has nothing to wait for.
+  await Promise.race([caughtUp, stopsChecked?.().catch(() => {}) ?? caughtUp]);
+  // Devices start first, and so can ask before the changes have started.
+  await changes.started;
+  // Plugs do not share the pins' wait.
+  if (await devices.handOver.canThermostatsWait()) await caughtUp;
+  const applied = changes.onNodes.catchUp().then(prepareTemplates);
+  await within(clock, APPLY_WITHIN_MS, "Applying the changes of rules", applied, "DEADLINE_EXCEEDED").catch(
+    (error: unknown) => logger.warn({ error }, "Starting the rules without their latest changes"),
   );
-  readonly #components: LoaderComponents;
-  readonly #started = Promise.withResolvers<void>();
-  #caughtUp: Promise<void> | undefined;
-
-  constructor(components: LoaderComponents) {
-    const source = {
-      logger: components.logger,
-      published: () => components.documents.mesh.collection(changesCollection),
-      isStored: () => components.state.exists("changes"),
-    };
-    super("rule changes", source, async () => {
-      const { RuleChanges } = await import("./changes/rule-changes.ts");
-      return new RuleChanges({ ...components, onChange: () => this.changed.emit() });
-    });
-    this.#components = components;
-  }
-
-  override async start(): Promise<void> {
-    await super.start();
-    this.#started.resolve();
-  }
-
-  /** See `RuleState.intended`. */
-  intended(): PlacedRule[] {
-    return this.loaded?.states().flatMap(({ intended }) => intended) ?? publishedRules(this.#components);
-  }
-
-  /** See `RuleChanges.strandedOn`. */
-  strandedOn(removed: NodeId | undefined): PlacedRule[] {
-    const states = removed === undefined ? undefined : this.loaded?.strandedOn(removed);
-    return states?.flatMap(({ intended }) => intended) ?? [];
-  }
-
-  /** See `RuleChanges.afterStop`. */
-  afterStops(): PlacedRule[] {
-    return publishedRules(this.#components).flatMap((copy) => this.loaded?.afterStop(copy) ?? copy);
-  }
-
-  /** See `LocalRulesComponents.catchUp`. */
-  caughtUp(): Promise<void> {
-    this.#caughtUp ??= this.#catchUp();
-    return this.#caughtUp;
-  }
-
-  async #catchUp(): Promise<void> {
-    const { caughtUp, clock, devices, logger, stopsChecked } = this.#components;
-    // A node whose pins have failed can switch nothing on, and so has nothing to wait for.
-    await Promise.race([caughtUp, stopsChecked?.().catch(() => {}) ?? caughtUp]);
-    // Devices start first, and so can ask before this service runs.
-    await this.#started.promise;
-    // Plugs do not share the pins' wait.
-    if (await devices.handOver.canThermostatsWait()) await caughtUp;
-    const applied = this.ifUsed()
-      .then((changes) => changes?.catchUp())
-      .then(this.#components.prepareTemplates);
-    await within(clock, APPLY_WITHIN_MS, "Applying the changes of rules", applied, "DEADLINE_EXCEEDED").catch(
-      (error: unknown) => logger.warn({ error }, "Starting the rules without their latest changes"),
-    );
-  }
 }

@@ -4,7 +4,6 @@ import type { Renaming } from "@pi-controller/device-model";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage, sleep } from "@pi-controller/runtime";
 import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
-import type { RuleState } from "./changes/progress.ts";
 import {
   blocksOf,
   createRule,
@@ -16,6 +15,7 @@ import {
 import { copiesOf, Editor, type EditorComponents, verifiedTextOf } from "./editor.ts";
 import { asMigrated } from "./migrations/old-copies.ts";
 import type { RuleSignaturesContext } from "./ports.ts";
+import type { RuleState } from "./progress.ts";
 import {
   currentSpec,
   type PlacedRule,

@@ -38,13 +38,6 @@ export const manifest = defineManifest({
       ifLost:
         "this node's rules are read from the mesh's copy again. Any that still do not run have to be saved again",
     },
-    /** The latest signed change of each rule in the mesh. */
-    changes: {
-      name: "rule-changes.json",
-      backup: { part: "rules" },
-      whenFull: "spill",
-      ifLost: "the changes of rules are read from the mesh's shared data again",
-    },
     /** The last change that this node has applied to each of its rules. */
     appliedChanges: {
       name: "rule-changes-applied.json",

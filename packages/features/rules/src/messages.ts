@@ -1,9 +1,9 @@
 // Requests from the node that a user is connected to, to the node that runs a rule.
 import { procedure, type Right } from "@pi-controller/procedures/contract";
-import { errorCodeSchema, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { explanationSchema, ruleNameSchema, ruleSchema } from "./contract/index.ts";
-import { changeSchema, ruleRecordSchema, signedRuleSchema } from "./published.ts";
+import { ruleRecordSchema, signedRuleSchema } from "./published.ts";
 
 const at = ({ node }: { node: NodeId }): NodeId => node;
 const target = z.strictObject({ node: nodeIdSchema, name: ruleNameSchema });
@@ -21,23 +21,6 @@ export interface Replacement extends Submission {
   /** The revision that the node must still have, or null for none. */
   readonly replaces?: string | null;
 }
-
-/** A failure is not an error, so that a node which refuses a change is never taken for one that does not answer. */
-const deliveredSchema = z.discriminatedUnion("state", [
-  z.object({ state: z.literal("applied"), rule: ruleSchema.nullable() }),
-  z.object({ state: z.literal("pending") }),
-  z.object({ state: z.literal("failed"), code: errorCodeSchema, message: z.string() }),
-]);
-export type Delivered = z.infer<typeof deliveredSchema>;
-
-export const applyAtNode = procedure({
-  name: "rule-node.apply",
-  summary: "Apply a signed change of a rule, with the rights of its signer",
-  input: z.strictObject({ node: nodeIdSchema, change: changeSchema }),
-  output: deliveredSchema,
-  right: "authenticated",
-  at,
-});
 
 export const checkAddAtNode = procedure({
   name: "rule-node.check-add",

@@ -1,59 +1,15 @@
 // Helpers for requests to the nodes of a rule.
+import { SYNC_WITHIN_MS } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
-import { type Clock, sleepUntilWoken } from "@pi-controller/runtime";
+import { sleepUntilWoken } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError, type NodeId } from "@pi-controller/schema";
 import type { Rule } from "./contract/index.ts";
-import { deleteAtNode, getAtNode } from "./messages.ts";
+import { deleteAtNode, disableAtNode } from "./messages.ts";
 import type { RulesComponents, RulesContext } from "./ports.ts";
 import { rulesCollection } from "./published.ts";
 
-const ANSWER_WITHIN_MS = 3_000;
-export const SYNC_WITHIN_MS = 2_000;
-
-export function briefly(call: CallContext): CallContext {
-  return { ...call, timeoutMs: Math.min(call.timeoutMs, ANSWER_WITHIN_MS) };
-}
-
-/** @returns a function that gives the call with the time that is left of it by then */
-export function countDown(clock: Clock, call: CallContext): () => CallContext {
-  const deadlineMs = clock.monotonic() + call.timeoutMs;
-  return () => ({ ...call, timeoutMs: Math.max(1, Math.floor(deadlineMs - clock.monotonic())) });
-}
-
-/** Those of a rule's nodes that are down or do not answer, as in the seconds before an unplugged node is declared down. Never rejects. */
-export async function absentAmong(
-  { calls, nodes }: Pick<RulesContext, "calls" | "nodes">,
-  { name, holders }: { readonly name: string; readonly holders: readonly NodeId[] },
-  call: CallContext,
-): Promise<NodeId[]> {
-  const others = [...new Set(holders)].filter((node) => node !== nodes.self);
-  const isAbsent = await Promise.all(
-    others.map(
-      async (node) =>
-        !nodes.isAlive(node) ||
-        calls.call(getAtNode, { node, name }, briefly(call)).then(() => false, isUnanswered),
-    ),
-  );
-  return others.filter((_node, index) => isAbsent[index]);
-}
-
-/** The start of the message that refuses a change because of an absent node. */
-export function nothingChanged(nodes: RulesContext["nodes"], absent: NodeId): string {
-  return `${nodes.nameOf(absent)} is ${nodes.isAlive(absent) ? "not responding" : "down"}, so nothing was changed`;
-}
-
 export function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof MeshError && error.code === code;
-}
-
-export function isUnanswered(error: unknown): boolean {
-  return (["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"] as const).some((code) => hasCode(error, code));
-}
-
-/** Adds a sentence to the message of a `MeshError`. */
-export function explained(error: unknown, context: string): unknown {
-  if (!(error instanceof MeshError)) return error;
-  return new MeshError(error.code, `${error.message}. ${context}`, error.details);
 }
 
 /**
@@ -98,4 +54,18 @@ export async function deleteAt(
 ): Promise<void> {
   await components.calls.call(deleteAtNode, target, call);
   await awaitDocument(components, target, undefined);
+}
+
+/** Disables one node's copy of a rule, without a signed change. @returns null if the node does not have it */
+export async function disableAt(
+  components: Pick<RulesContext, "calls" | "clock" | "documents">,
+  target: { readonly name: string; readonly node: NodeId },
+  call: CallContext,
+): Promise<Rule | null> {
+  const saved = await components.calls.call(disableAtNode, target, call).catch((error: unknown) => {
+    if (!hasCode(error, "NOT_FOUND")) throw error;
+  });
+  if (saved === undefined) return null;
+  await awaitDocument(components, target, saved.revision);
+  return saved.rule;
 }

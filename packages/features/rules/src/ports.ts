@@ -108,8 +108,8 @@ export interface RulesPorts {
   readonly stopsChecked?: () => Promise<unknown>;
   /** Called before the rules look for times that are due. It shows a simulation when they notice a jump of the clock. */
   readonly onTimeCheck?: (() => void) | undefined;
-  /** Takes the name of a deleted rule, or of its thermostat, out of all roles and token scopes. */
-  readonly endGrants?: (kind: "devices" | "rules", name: string) => Promise<void>;
+  /** Takes the name of a deleted rule, or of its thermostat, out of all roles and token scopes, except those of one user. */
+  readonly endGrants?: (kind: "devices" | "rules", name: string, exceptUser?: string) => Promise<void>;
 }
 
 export type RulesComponents = RulesContext & RulesPorts;

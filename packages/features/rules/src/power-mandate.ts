@@ -1,10 +1,10 @@
 // Lets a node verify for itself that a rule may take it down, whatever the node that asks has claimed.
 import type { Requester } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import { specOfChange, targetsOf } from "./changes/change.ts";
+import { type Change, specOfChange, targetsOf } from "./change.ts";
 import { type PowerAction, powerActionsOf, type RuleSpec, rightsToRun } from "./contract/index.ts";
 import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
-import { type Change, publishedRules } from "./published.ts";
+import { publishedRules } from "./published.ts";
 import { leadOf } from "./shares.ts";
 import { verifiedSpec } from "./verified-spec.ts";
 

@@ -1,17 +1,14 @@
 import { type CallContext, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
-import type { Answers } from "./changes/delivery.ts";
-import type { RuleChanges } from "./changes/rule-changes.ts";
 import * as contract from "./contract/index.ts";
-import type { Editor } from "./editor.ts";
+import type { Answers, Editor } from "./editor.ts";
 import * as messages from "./messages.ts";
 import type { LocalRules } from "./node/local-rules.ts";
 import type { Registry } from "./registry.ts";
 
-/** All arguments load their code on first use. */
+/** Both arguments load their code on first use. */
 export function ruleProcedures(
   registry: () => Promise<Registry>,
   local: () => Promise<LocalRules>,
-  changes: () => Promise<RuleChanges>,
 ): Implementation[] {
   const described = async (call: CallContext, work: (rules: Registry) => Promise<contract.Rule>) => {
     const rules = await registry();
@@ -59,7 +56,6 @@ export function ruleProcedures(
     implement(contract.cancelRuleChange, async ({ name }, call) =>
       (await registry()).editor.cancel(name, call),
     ),
-    implement(messages.applyAtNode, async ({ change }) => (await changes()).receive(change)),
     implement(messages.listAtNode, async () => (await local()).list()),
     implement(messages.explainAtNode, async ({ name }, call) => (await local()).explain(name, call)),
     implement(messages.getAtNode, async ({ name }) => (await local()).find(name)),

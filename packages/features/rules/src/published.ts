@@ -1,6 +1,5 @@
 import { deviceAlarmSchema, deviceNameSchema } from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
-import { lineageField } from "@pi-controller/feature/lineage";
 import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -9,12 +8,10 @@ import {
   type Rule,
   type RuleSpec,
   ruleInTimeZone,
-  ruleNameSchema,
   ruleSpecSchema,
   settingsOf,
   timeZoneOfRule,
 } from "./contract/index.ts";
-import { olderNodesField } from "./migrations/older-nodes.ts";
 import { withdrawalKey, withdrawalsCollection } from "./migrations/withdrawals.ts";
 import type { RulesContext } from "./ports.ts";
 
@@ -120,45 +117,16 @@ export function alarmKey({ kind, rule }: Pick<AlarmRecord, "kind" | "rule">): st
   return `${rule}/${kind}`;
 }
 
-const changedRuleSchema = signedRuleSchema.extend({
-  /** The nodes that are to have it, beginning with its lead. */
-  nodes: z.array(nodeIdSchema).min(1).max(MAX_ACTIONS),
-  followsZone: ruleRecordSchema.shape.followsZone,
-});
-export type ChangedRule = z.infer<typeof changedRuleSchema>;
+/** Names the nodes' reports on the edits that they have applied. */
+export const REPORTS = { name: "rule-changes" };
 
-/** The signature covers all other fields. */
-export const changeSchema = z.object({
-  name: ruleNameSchema,
-  version: z.int().min(1),
-  /** `keep` cancels a change of a rule that has no earlier record: each node keeps what it has. */
-  action: z.enum(["create", "update", "disable", "delete", "keep"]),
-  /** Omitted by `delete` and `keep`, and by `disable` if only the rule's nodes can vouch for its text. */
-  rule: changedRuleSchema.optional(),
-  /** The revision of each published copy that the author has seen, by node. */
-  replaces: z.record(nodeIdSchema, z.string().max(64)),
-  ...olderNodesField,
-  /** The `digestOfSpec` of what all nodes last ran, for cancelling. Null for no rule, and omitted if that is not known. */
-  earlier: z.string().max(64).nullable().optional(),
-  /** That rule, if the change has a node that never had it. Otherwise a node that has yet to apply the change still publishes it. */
-  earlierRule: changedRuleSchema.pick({ text: true, nodes: true, followsZone: true }).optional(),
-  /** The earlier change that wrote the text, if this one at most enables or disables the rule. */
-  textEdit: z.object({ version: z.int(), ...lineageField }).optional(),
-  /** A node that already has the result does nothing. */
-  isCancellation: z.literal(true).optional(),
-  author: z.string().max(256),
-  savedAt: timestampSchema,
-  signature: signatureSchema,
-  ...lineageField,
-});
-export type Change = z.infer<typeof changeSchema>;
-
-/** In the mesh document, by name: the latest change of each rule. */
-export const changesCollection = defineCollection({
-  name: "rule-changes",
-  backup: { part: "rules" },
-  schema: changeSchema,
-});
+export function publishedAt(
+  { documents }: Pick<RulesContext, "documents">,
+  node: NodeId,
+  name: string,
+): PublishedRule | undefined {
+  return documents.node(node).collection(rulesCollection).get(name);
+}
 
 export function versionOf({ revision, spec }: Pick<PublishedRule, "revision" | "spec">): string {
   return spec.placement?.version ?? revision;

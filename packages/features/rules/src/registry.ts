@@ -1,10 +1,9 @@
+import { briefly, isUnanswered } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { NODE_DOWN } from "@pi-controller/schema/save-pending";
-import { digestOfSpec } from "./changes/change.ts";
-import type { Answers } from "./changes/delivery.ts";
-import { pendingOf, publishedAt, type RuleState } from "./changes/progress.ts";
+import { digestOfSpec } from "./change.ts";
 import {
   devicesOf,
   type Explanation,
@@ -15,11 +14,18 @@ import {
   specOf,
 } from "./contract/index.ts";
 import { describePending, describeRule, describeUnreachable } from "./describe.ts";
-import { copiesOf, Editor, type EditorComponents, revisionOf, verifiedSpecOf } from "./editor.ts";
+import {
+  type Answers,
+  copiesOf,
+  Editor,
+  type EditorComponents,
+  revisionOf,
+  verifiedSpecOf,
+} from "./editor.ts";
 import { mergeOutcomes, mergeViews } from "./merge.ts";
 import * as messages from "./messages.ts";
-import { briefly, isUnanswered } from "./node-calls.ts";
-import { type Copies, groupCopies, isShared, type PlacedRule, viewOf } from "./published.ts";
+import { pendingOf, type RuleState } from "./progress.ts";
+import { type Copies, groupCopies, isShared, type PlacedRule, publishedAt, viewOf } from "./published.ts";
 import { divide, leadOf } from "./shares.ts";
 import { MeshWarnings } from "./warnings/mesh-warnings.ts";
 

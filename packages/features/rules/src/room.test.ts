@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
-import { type RuleSpec, ruleSpecSchema } from "./contract/index.ts";
-import type { Change } from "./published.ts";
+import { type RuleEdit, type RuleSpec, ruleSpecSchema } from "./contract/index.ts";
 import { MAX_MESH_RULES_BYTES, MAX_RULES_BYTES, requireMeshRoom, requireRoom } from "./room.ts";
 import { TestHome } from "./testing/test-home.ts";
 
@@ -22,21 +21,17 @@ it("a rule that does not grow can be saved on a node that is over the total size
   expect(() => requireRoom([taking(MAX_RULES_BYTES), { spec }], spec)).not.toThrow();
 });
 
-it("the records of deleted rules count towards the mesh's total size, which never refuses a deletion", () => {
-  const change = (name: string, action: Change["action"]): Change => ({
+it("a mesh that is over its total size takes no new rule, but an edit that does not grow", () => {
+  const edit = (name: string): RuleEdit => ({
     name,
-    action,
-    version: 1,
-    replaces: {},
-    author: "ada",
-    savedAt: "2026-01-05T00:00:00Z",
-    signature: "x".repeat(1_024),
+    action: "update",
+    rule: { body: { text: "x".repeat(16 * 1_024) }, signature: "", jobGrants: {}, nodes: ["node"] },
   });
-  const deleted = Array.from({ length: MAX_MESH_RULES_BYTES / 1_024 }, (_, index) =>
-    change(`old-${index}`, "delete"),
+  const stored = Array.from({ length: MAX_MESH_RULES_BYTES / (16 * 1_024) }, (_, index) =>
+    edit(`old-${index}`),
   );
-  expect(() => requireMeshRoom(deleted, change("new", "create"))).toThrow("at most 5 MiB");
-  expect(() => requireMeshRoom(deleted, change("other", "delete"))).not.toThrow();
+  expect(() => requireMeshRoom(stored, edit("new"))).toThrow("at most 5 MiB");
+  expect(() => requireMeshRoom(stored, edit("old-1"))).not.toThrow();
 });
 
 it.each([

@@ -1,12 +1,16 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { Change, PlacedSpec, PublishedRule, SignedRule } from "./published.ts";
+import type { RuleEdit } from "./contract/index.ts";
+import type { PlacedSpec, PublishedRule, SignedRule } from "./published.ts";
 
 /** A node's document holds 8 MiB, and has each rule twice. A rule that did not fit would run without being listed. */
 export const MAX_RULES_BYTES = 3 * 1024 ** 2;
 
 /** Enough for a node at its limits, with about 2 kB of signatures for each rule. The mesh document holds 8 MiB for all features. */
 export const MAX_MESH_RULES_BYTES = 5 * 1024 ** 2;
+
+/** For an edit's signature, lineage and author. */
+const ENVELOPE_BYTES = 1_200;
 
 /** In characters of JSON. Both copies of a rule share one record with its signatures. */
 export const MAX_RULE_LENGTH = 28_000;
@@ -42,28 +46,24 @@ export function requireRoom(
   );
 }
 
-/**
- * Limits the records in the mesh document, which has one for every name that was ever used. Stopping a rule is never refused.
- *
- * @throws MeshError as `requireRoom`
- */
-export function requireMeshRoom(changes: readonly Change[], change: Change): void {
-  if (change.action !== "create" && change.action !== "update") return;
-  const growth = bytesOf(change) - bytesOf(changes.find(({ name }) => name === change.name));
-  if (growth <= 0 || changes.reduce((sum, each) => sum + bytesOf(each), growth) <= MAX_MESH_RULES_BYTES)
+/** Limits the edits in the mesh document. @param stored the latest edit of each rule @throws MeshError as `requireRoom` */
+export function requireMeshRoom(stored: readonly RuleEdit[], edit: RuleEdit): void {
+  const growth = bytesOf(edit) - bytesOf(stored.find(({ name }) => name === edit.name));
+  if (growth <= 0 || stored.reduce((sum, each) => sum + bytesOf(each), growth) <= MAX_MESH_RULES_BYTES)
     return;
   throw new MeshError(
     "RESOURCE_EXHAUSTED",
-    `The mesh's rules can take at most ${MAX_MESH_RULES_BYTES / 1024 ** 2} MiB together, with their signatures and a record for each deleted name. Shorten or delete some, or reuse a name`,
+    `The mesh's rules can take at most ${MAX_MESH_RULES_BYTES / 1024 ** 2} MiB together, with their signatures. Shorten or delete some`,
   );
 }
 
-/** Changes are immutable, and each save adds up all of them. */
-const sizes = new WeakMap<Change, number>();
+/** Edits are immutable, and each save adds up all of them. */
+const sizes = new WeakMap<RuleEdit, number>();
 
-function bytesOf(change: Change | undefined): number {
-  if (change === undefined) return 0;
-  const bytes = sizes.get(change) ?? Buffer.byteLength(JSON.stringify(change));
-  sizes.set(change, bytes);
+function bytesOf(edit: RuleEdit | undefined): number {
+  if (edit === undefined) return 0;
+  // The document has it as text inside a record.
+  const bytes = sizes.get(edit) ?? Buffer.byteLength(JSON.stringify(JSON.stringify(edit))) + ENVELOPE_BYTES;
+  sizes.set(edit, bytes);
   return bytes;
 }

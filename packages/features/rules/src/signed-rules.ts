@@ -1,7 +1,7 @@
 import type { Signed, SignedRecord } from "@pi-controller/feature";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { type Access, type NodeId, parseJson, type SignatureProblem } from "@pi-controller/schema";
-import { submissionFor } from "./changes/change.ts";
+import { submissionFor } from "./change.ts";
 import { deleteRule, enableRule, rightsToRun } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
 import { renewAtNode } from "./messages.ts";

@@ -1,9 +1,10 @@
 import { signRecord } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
-import type { RuleSpec } from "./contract/index.ts";
+import { signedOf } from "./change.ts";
+import type { ChangedRule, RuleSpec } from "./contract/index.ts";
 import type { RulesComponents } from "./ports.ts";
-import { type ChangedRule, type PlacedSpec, rulesCollection } from "./published.ts";
+import { type PlacedSpec, rulesCollection } from "./published.ts";
 import { requirePublishable, requireRoom } from "./room.ts";
 import { leadOf } from "./shares.ts";
 import { digestOf } from "./signature.ts";
@@ -21,7 +22,7 @@ export async function signRule(
     requireRoom(components.documents.node(node).collection(rulesCollection).all(), spec);
   const jobGrants = await grantJobs(components, spec, leadOf(spec, holder), call);
   const rule = { ...(await signText(spec, holder, call)), jobGrants };
-  const published = { name: spec.name, text: rule.text, signature: rule.signature, jobGrants };
+  const published = { name: spec.name, ...signedOf(rule) };
   requirePublishable(published);
   return rule;
 }
@@ -30,7 +31,12 @@ export async function signRule(
 export async function signText(spec: PlacedSpec, holder: NodeId, call: CallContext): Promise<ChangedRule> {
   const text = JSON.stringify(spec);
   const signature = await signRecord(call, digestOf(leadOf(spec, holder), text));
-  return { text, signature, jobGrants: {}, nodes: nodesOf(spec, holder) };
+  return {
+    body: JSON.parse(text) as ChangedRule["body"],
+    signature,
+    jobGrants: {},
+    nodes: nodesOf(spec, holder),
+  };
 }
 
 function nodesOf({ placement }: PlacedSpec, holder: NodeId): NodeId[] {

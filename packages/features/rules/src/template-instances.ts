@@ -3,7 +3,7 @@ import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
 import { canonicalJson } from "@pi-controller/document";
 import { demand, type Requester } from "@pi-controller/procedures";
 import { fieldError, inEntry, MeshError, parseInput, problemText } from "@pi-controller/schema";
-import { blockedOutputsOf } from "./changes/change.ts";
+import { blockedOutputsOf } from "./change.ts";
 import { checkFailsSafe, checkFormulas, checkRule, checkTemplateRule, placeProblems } from "./check-rule.ts";
 import {
   devicesOf,

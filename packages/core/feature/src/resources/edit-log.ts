@@ -1,7 +1,7 @@
 import { type CallContext, endDryRun } from "@pi-controller/procedures";
 import { Reconciler, type Service, SharedWrite, Subscriptions } from "@pi-controller/runtime";
 import { DAY_MS, MeshError, parseJson, type SignatureProblem } from "@pi-controller/schema";
-import { newWriter, nextLineage } from "@pi-controller/trust/lineage";
+import { newWriter, nextLineage, plausibleLineage } from "@pi-controller/trust/lineage";
 import type { RequiredRights } from "../signatures.ts";
 import { signRecord } from "../signing.ts";
 import type { ResourceContext } from "./behaviour.ts";
@@ -305,16 +305,21 @@ export class EditLog implements Service {
     const { nodes, now, random } = this.#context;
     const nowMs = Math.floor(now());
     // Other nodes may have accepted an unverified edit. But it may be forged, and must not use up the versions.
-    const claimed = this.#unverified
-      .filter((edit) => isSamePart(edit, { id, part }))
-      .map(({ version }) => Math.min(version, nowMs + MAX_GENUINE_LEAD_MS));
+    const unverified = this.#unverified.filter((edit) => isSamePart(edit, { id, part }));
+    const claimed = unverified.map(({ version }) => Math.min(version, nowMs + MAX_GENUINE_LEAD_MS));
     const { leadMs, step } = RANKS[rank];
     const version = Math.max(nowMs + leadMs, Math.max(heads[0]?.version ?? 0, ...claimed) + step);
     // A writer's edit has seen all of that writer's earlier ones, which would end their conflicts.
     const open = heads.filter((head) => !replaces.includes(head));
     const hasOpenConflict = open.some(({ lineage }) => lineage?.writer === this.#writer);
     if (this.#writer === undefined || hasOpenConflict) this.#writer = newWriter(random, nodes.self);
-    const lineage = nextLineage(replaces, { version, writer: this.#writer }, open);
+    // Once its nodes have applied such an edit, the author has seen the result there, so replacing it loses nothing.
+    const applied = unverified
+      .filter(
+        (edit) => edit.holders !== undefined && edit.version < version && !this.#options.isPending(edit),
+      )
+      .map((edit) => ({ version: edit.version, lineage: plausibleLineage(edit) }));
+    const lineage = nextLineage([...replaces, ...applied], { version, writer: this.#writer }, open);
     return { part, content, version, lineage, parent: heads[0]?.digest ?? null, holders, repeats };
   }
 

@@ -124,7 +124,7 @@ async function editsOf<Spec extends object>(
 ): Promise<Edit[]> {
   const { calls, logger, ownEdits } = store.context;
   const { kind } = store.kind;
-  const id = store.idOf(name) ?? store.require(name).id;
+  const id = store.idOf(name) ?? (store.isHeld(name) ? name : store.require(name).id);
   const heads = [...store.log.partsOf(id).values()].flat();
   const stored = store.log.decodeAll(await ownEdits.history(kind, id));
   const edits = [...heads, ...stored.filter((edit) => !heads.some(({ digest }) => digest === edit.digest))];

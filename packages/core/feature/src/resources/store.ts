@@ -291,6 +291,11 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     this.#runners = runners;
   }
 
+  /** Whether a node has the resource, which it can without an edit. */
+  isHeld(id: string): boolean {
+    return Object.keys(this.#runners?.holdersOf(id) ?? {}).length > 0;
+  }
+
   /** See `Behaviour.present`. */
   present(spec: Spec | null | undefined): object | null {
     return spec ? (this.behaviour.present?.(spec) ?? spec) : null;

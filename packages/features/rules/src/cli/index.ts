@@ -22,6 +22,7 @@ import {
   listRules,
   previewRule,
   type Rule,
+  ruleResource,
   updateRule,
 } from "../contract/index.ts";
 import { describePending, describeRule, describeUnreachable } from "../describe.ts";
@@ -118,6 +119,9 @@ export const cli: FeatureCli = {
       call: (client, input) => savePending((field) => client.call(deleteRule, { ...field, ...input })),
     }),
     command(cancelRuleChange, { example: "greenhouse" }),
+    command(ruleResource.procedures.undo, {
+      pending: (client, { input }) => pendingLinesOf(client, (input as { readonly name: string }).name),
+    }),
     command([deleteRule, cancelRuleChange], {
       pending: (client, { input }) => pendingLinesOf(client, (input as { readonly name: string }).name),
     }),

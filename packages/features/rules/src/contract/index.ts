@@ -9,6 +9,7 @@ export * from "./as-block.ts";
 export * from "./conditions.ts";
 export * from "./explanation.ts";
 export * from "./formulas.ts";
+export * from "./resource.ts";
 export * from "./schemas.ts";
 export * from "./triggers.ts";
 export * from "./uses.ts";
@@ -149,7 +150,7 @@ export const cancelRuleChange = procedure({
   name: "rules.cancel",
   summary: "Cancel the change of a rule that a node has not applied yet",
   description:
-    "The rule goes back to what all its nodes ran before. Cancelling a new rule deletes it. Grants that ended with a deletion do not come back.",
+    "The rule goes back to what all its nodes ran before, except that cancelling a disabling keeps an earlier pending edit. Cancelling a new rule deletes it. Grants that ended with a deletion do not come back.",
   input: byName,
   output: z.null(),
   right: mayUpdate,

@@ -1,21 +1,24 @@
 // Rules that release 0.3.0 has saved, and that so have no record or a stale one.
 import { signRecord } from "@pi-controller/feature/signing";
 import { describe, expect, it } from "vitest";
-import { digestOfChange } from "../changes/change.ts";
+import * as z from "zod";
+import { signedOf } from "../change.ts";
 import {
   cancelRuleChange,
   deleteRule,
   disableRule,
   enableRule,
   listRules,
+  ruleResource,
   updateRule,
 } from "../contract/index.ts";
-import { deleteAtNode } from "../messages.ts";
-import { type Change, changesCollection, rulesCollection } from "../published.ts";
+import { deleteAtNode, disableAtNode } from "../messages.ts";
+import { rulesCollection } from "../published.ts";
 import { ruleSignaturesFeature } from "../signatures-feature.ts";
 import { signRule } from "../signing.ts";
 import { type Body, is, set, specNamed, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+import { digestOfFormer, type FormerChange } from "./changes.ts";
 import { postWithdrawal } from "./withdrawals.fixture.ts";
 import { withdrawalsCollection } from "./withdrawals.ts";
 
@@ -23,8 +26,11 @@ const name = "rule";
 const watering = when(is("door", "closed"), set("pump", "on"));
 const titled = (displayName: string): Body => ({ ...watering, displayName });
 
-const signed = (home: TestHome, body: Body, node = SHED) =>
-  signRule(home.componentsOf(HOUSE), specNamed(name, body), node, home.as("ada"));
+async function signed(home: TestHome, body: Body, node = SHED) {
+  const rule = await signRule(home.componentsOf(HOUSE), specNamed(name, body), node, home.as("ada"));
+  return { ...signedOf(rule), nodes: rule.nodes };
+}
+
 const stampOf = (home: TestHome) => new Date(home.clock.now()).toISOString();
 
 /** Restarts a node with a rule that is only in its file. */
@@ -56,6 +62,13 @@ describe("a rule without a record", () => {
     const home = await upgradedHome();
     await whileShedIsOff(home, () => home.call(disableRule, { name }));
     expect(await home.rule()).toMatchObject({ status: "disabled" });
+  });
+
+  it("has an empty history, and is not deleted by undoing its first edit", async () => {
+    const home = await upgradedHome();
+    expect(await home.call(ruleResource.procedures.history, { name })).toEqual({ items: [] });
+    await home.call(updateRule, { name, ...titled("New") });
+    await expect(home.call(ruleResource.procedures.undo, { name })).rejects.toThrow("is not in the history");
   });
 
   it("can be edited while its node is off", async () => {
@@ -149,14 +162,19 @@ describe("an edit through release 0.3.0", () => {
 
 const withdrawalsIn = (home: TestHome) => home.node(HOUSE).documents.mesh.collection(withdrawalsCollection);
 
-/** Writes the record that 0.4.0 made while the shed ran 0.3.0. */
-async function postChange(home: TestHome, request: Pick<Change, "action" | "rule">): Promise<void> {
+/** Writes a record of 0.4.0. @param olderNodes those that ran 0.3.0 at the time */
+async function postChange(
+  home: TestHome,
+  request: Pick<FormerChange, "action" | "rule">,
+  olderNodes = [SHED],
+): Promise<void> {
   const { documents } = home.node(HOUSE);
   const { revision = "" } = documents.node(SHED).collection(rulesCollection).get(name) ?? {};
-  const stamp = { version: home.clock.now(), author: "ada", savedAt: stampOf(home) };
-  const change = { ...request, ...stamp, name, replaces: { [SHED]: revision }, olderNodes: [SHED] };
-  const signature = await signRecord(home.as("ada"), digestOfChange(change));
-  await documents.mesh.collection(changesCollection).put(name, { ...change, signature });
+  const stamp = { version: home.clock.now() + 1, author: "ada", savedAt: stampOf(home) };
+  const change = { ...request, ...stamp, name, replaces: { [SHED]: revision }, olderNodes };
+  const signature = await signRecord(home.as("ada"), digestOfFormer(change));
+  const changes = documents.mesh.collection({ name: "rule-changes", schema: z.looseObject({}) });
+  await changes.put(name, { ...change, signature });
   await home.clock.advance(MINUTE);
 }
 
@@ -205,6 +223,27 @@ describe("a pending withdrawal of release 0.3.0", () => {
         rights: [{ verb, resource: "rules", name }],
       },
     ]);
+  });
+});
+
+describe("a pending change of 0.4.0", () => {
+  const edit = async (home: TestHome) =>
+    postChange(home, { action: "update", rule: await signed(home, titled("Pending")) }, []);
+
+  it("is applied when its node is back, and not again after a stop without a record", async () => {
+    const home = await upgradedHome();
+    await whileShedIsOff(home, () => edit(home));
+    expect(await home.rule()).toMatchObject({ status: "active", displayName: "Pending" });
+    await home.call(disableAtNode, { name, node: SHED }, { at: SHED });
+    await whileShedIsOff(home, async () => {});
+    expect([(await home.rule()).status, (await home.rule()).pending]).toEqual(["disabled", undefined]);
+  });
+
+  it("can be cancelled", async () => {
+    const home = await upgradedHome();
+    await whileShedIsOff(home, () => edit(home).then(() => home.call(cancelRuleChange, { name })));
+    const { displayName, pending, status } = await home.rule();
+    expect([status, displayName, pending]).toEqual(["active", undefined, undefined]);
   });
 });
 

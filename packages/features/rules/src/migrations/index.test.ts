@@ -1,16 +1,16 @@
 import { MemoryDisk, memoryState } from "@pi-controller/feature/testing";
 import { silentLogger } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import { appliedFormat } from "../changes/verdict.ts";
+import { appliedFormat } from "../change.ts";
 import { manifest } from "../manifest.ts";
 import { storedRule } from "../testing/state-samples.ts";
-import { migrate } from "./index.ts";
+import { migrateRules } from "./index.ts";
 
 const thermostat = storedRule("warm", { thermostat: { sensor: "air", output: "heater", target: 20 } });
 const tooHot = { while: { device: "air", above: 40 }, block: ["heater"] };
 
 async function migrateOn(disk: MemoryDisk): Promise<void> {
-  await migrate({ logger: silentLogger, paths: {}, state: memoryState(manifest, disk) });
+  await migrateRules({ logger: silentLogger, paths: {}, state: memoryState(manifest, disk) });
 }
 
 function migrated(...rules: object[]): Promise<unknown> {

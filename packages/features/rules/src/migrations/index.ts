@@ -1,11 +1,13 @@
-import type { MigrationContext } from "@pi-controller/feature/migration";
-import { stateList } from "@pi-controller/feature/state";
+import type { FormerFile, ImportContext, MigrationContext } from "@pi-controller/feature/migration";
+import { importOwnCopy } from "@pi-controller/feature/resources/migrations";
+import { stateList, stateMap } from "@pi-controller/feature/state";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import { appliedFormat } from "../changes/verdict.ts";
-import { ruleSpecSchema } from "../contract/index.ts";
+import { appliedFormat } from "../change.ts";
+import { ruleResource, ruleSpecSchema } from "../contract/index.ts";
 import type { manifest } from "../manifest.ts";
 import { RULES_LAYOUT, type StoredRule, storedRuleSchema } from "../node/rule-file.ts";
+import { formerChanges } from "./changes.ts";
 import { checkpointFields, withoutCheckpoint } from "./checkpoints.ts";
 import { withoutOldDefault } from "./old-copies.ts";
 
@@ -14,8 +16,18 @@ type OldRule = z.infer<typeof oldRuleSchema>;
 const { onStale, remindEverySeconds } = ruleSpecSchema.shape;
 const textSchema = z.object({ onStale, remindEverySeconds });
 
+const changesFile: FormerFile = { name: "rule-changes.json" };
+export const formerFiles = [changesFile];
+
+export async function migrate(context: ImportContext & MigrationContext<typeof manifest>): Promise<void> {
+  const changes = context.openFormer(changesFile, stateMap(z.unknown()));
+  await changes.load();
+  await importOwnCopy(context.ownEdits, ruleResource.kind, formerChanges, changes.values());
+  await migrateRules(context);
+}
+
 /** Rewrites this node's rules. Their revisions stay, because the output guard's memos and pending changes refer to those. */
-export async function migrate({ state }: MigrationContext<typeof manifest>): Promise<void> {
+export async function migrateRules({ state }: MigrationContext<typeof manifest>): Promise<void> {
   const file = state.open("rules", stateList(z.unknown(), RULES_LAYOUT));
   await file.load();
   if (file.all().length === 0) return;

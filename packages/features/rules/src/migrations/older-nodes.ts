@@ -1,6 +1,6 @@
 // Release 0.4.0 sent a change to a node of 0.3.0 as a request or a withdrawal, and named that node in the signed record.
-import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
-import * as z from "zod";
+import type { Edit } from "@pi-controller/feature/resources";
+import type { NodeId } from "@pi-controller/schema";
 
 export interface OldChange {
   readonly name: string;
@@ -9,8 +9,10 @@ export interface OldChange {
   readonly olderNodes?: readonly NodeId[] | undefined;
 }
 
-/** Never written, but the signatures of 0.4.0 cover it. */
-export const olderNodesField = { olderNodes: z.array(nodeIdSchema).optional() };
+export function olderNodesOf({ record }: Edit): OldChange["olderNodes"] {
+  // `changes.ts` has validated the record.
+  return "former" in record ? (record.former["olderNodes"] as OldChange["olderNodes"]) : undefined;
+}
 
 /** Whether the node got the change without its record, and so may have applied it without reporting that. */
 export function wasSentDirectly({ olderNodes = [] }: OldChange, node: NodeId): boolean {

@@ -2,7 +2,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { withOnStale } from "../migrations/old-copies.ts";
-import { changesCollection, rulesCollection } from "../published.ts";
+import { REPORTS, rulesCollection } from "../published.ts";
 import type { StoredRule } from "./rule-file.ts";
 
 const OUTDATED =
@@ -37,7 +37,5 @@ export function markOutdated(records: readonly StoredRule[], copy: NewerCopy): v
 
 /** The digests of the changes that the node had applied when the newer copy was made. */
 export function appliedIn(copy: NewerCopy): Set<string | undefined> {
-  return new Set(
-    copy.all(reportsCollection(changesCollection)).flatMap(({ applied }) => applied?.digest ?? []),
-  );
+  return new Set(copy.all(reportsCollection(REPORTS)).flatMap(({ applied }) => applied?.digest ?? []));
 }

@@ -12,7 +12,7 @@ import {
 } from "@pi-controller/runtime";
 import { type Admitted, GroupCommit } from "@pi-controller/runtime/group-commit";
 import { MeshError } from "@pi-controller/schema";
-import { blockedOutputsOf } from "../changes/change.ts";
+import { blockedOutputsOf } from "../change.ts";
 import { type Explanation, inputsOf, outputsOf, type Rule, type RuleSpec } from "../contract/index.ts";
 import { findCycle } from "../cycles.ts";
 import { thermostatRules } from "../engine/thermostat.ts";

@@ -24,5 +24,7 @@ it.each([
   ["dewPoint(weather)", { temperature: "°F" }],
   ["today(weather)", { rain: "in" }],
 ])("a rule with %s notices the new unit %j", (formula, units) => {
-  expect(changedDevice(meaningsWith(formula), meaningsWith(formula, units), ORIGINAL_NAMES)?.name).toBe("weather");
+  expect(changedDevice(meaningsWith(formula), meaningsWith(formula, units), ORIGINAL_NAMES)?.name).toBe(
+    "weather",
+  );
 });

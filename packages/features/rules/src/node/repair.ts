@@ -1,8 +1,7 @@
 // Takes the rules that a damaged file has lost from the node's document.
 import type { State } from "@pi-controller/feature/state";
 import { parseJson } from "@pi-controller/schema";
-import { fingerprintOf } from "../changes/change.ts";
-import { appliedFormat } from "../changes/verdict.ts";
+import { appliedFormat, fingerprintOf } from "../change.ts";
 import { rightsToRun } from "../contract/index.ts";
 import { stagesOf } from "../engine/sequence-stages.ts";
 import { asMigrated } from "../migrations/old-copies.ts";

@@ -2,9 +2,7 @@
 
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import type { State } from "@pi-controller/feature/state";
-import { pendingOf, type RuleState } from "../changes/progress.ts";
 import type { RuleSpec } from "../contract/index.ts";
-import { describePending } from "../describe.ts";
 import { manifest } from "../manifest.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type Copies, groupCopies, isComplete, type PlacedRule } from "../published.ts";
@@ -16,8 +14,8 @@ interface Components extends Pick<RulesComponents, "devices" | "nodes"> {
 
 interface Rules {
   readonly published: readonly PlacedRule[];
-  /** Those with a change that a node has not applied. */
-  readonly pending: readonly RuleState[];
+  /** The names of those with a change that a node has not applied. */
+  readonly pending: readonly string[];
   /** Those that this node has published, but could not load. */
   readonly lost: readonly RuleSpec[];
 }
@@ -32,9 +30,8 @@ export function publishedProblems(
     ...elsewhere.flatMap(({ alarm }) => (alarm === undefined ? [] : raisedAlarm(devices, alarm))),
     ...elsewhere.filter(({ node }) => !nodes.isAlive(node)).map((rule) => onAbsentNode(components, rule)),
     ...groupCopies(rules)
-      .filter((copies) => needsSaving(copies) && !pending.some(({ name }) => name === copies[0].spec.name))
+      .filter((copies) => needsSaving(copies) && !pending.includes(copies[0].spec.name))
       .map((copies) => incomplete(components, copies)),
-    ...pending.flatMap((state) => unapplied(components, state) ?? []),
   ];
   return [
     ...meshWide.map((problem) => ({ isMeshWide: true, ...problem })),
@@ -52,25 +49,6 @@ function onAbsentNode({ devices, nodes }: Components, { node, spec }: PlacedRule
     remedy: "Bring its node back.",
     family,
     causes: [nodeProblemKey(node), ...absent.map((name) => `device ${name}`)],
-  };
-}
-
-function unapplied({ nodes }: Components, state: RuleState): Problem | undefined {
-  const pending = pendingOf(nodes, state);
-  if (pending === undefined) return undefined;
-  const { name } = state;
-  const hasFailed = pending.nodes.some((each) => each.state === "failed");
-  const spec = (state.intended[0] ?? state.running[0])?.spec ?? { name };
-  return {
-    ...about(spec, hasFailed ? "has a change that failed" : "has a pending change"),
-    key: `rule change ${name}`,
-    text: describePending(pending),
-    remedy: `${hasFailed ? "Check the rule and save it again" : "Bring its nodes back"}, or cancel the change.`,
-    // Other nodes cannot tell whether this one has disabled the rule.
-    isMeshWide:
-      hasFailed || pending.change !== "disable" || pending.nodes.some(({ node }) => node !== nodes.self),
-    sinceMs: Date.parse(pending.since),
-    causes: hasFailed ? [] : pending.nodes.map(({ node }) => nodeProblemKey(node)),
   };
 }
 

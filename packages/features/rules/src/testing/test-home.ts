@@ -19,7 +19,6 @@ import { type RulesFeature, rulesFeature } from "../feature.ts";
 import { manifest } from "../manifest.ts";
 import type { RulesComponents, RulesPorts } from "../ports.ts";
 // The feature imports these on first use, which takes real time, during which the virtual clock would run away.
-import "../changes/rule-changes.ts";
 import "../engine/sequence-rule.ts";
 import "../explain.ts";
 import "../node/local-rules.ts";
@@ -77,6 +76,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   readonly fullDisks = new Set<string>();
   /** The nodes whose file of rules was found damaged before their start. */
   readonly earlierDamage = new Set<string>();
+  /** Can make the writes of rules take time. */
+  beforeRulesWrite: (() => unknown) | undefined;
   jobError: MeshError | undefined;
   readonly #otherFiles = new Map<string, MemoryDisk>();
   readonly #raised = new Set<string>();
@@ -301,6 +302,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       exists: () => this.disks.has(node),
       read: async () => this.disks.get(node),
       write: async (text) => {
+        if (this.beforeRulesWrite !== undefined) await this.beforeRulesWrite();
         requireSpace();
         this.disks.set(node, text);
       },

@@ -1,9 +1,10 @@
 import { sleep } from "@pi-controller/runtime";
 import type { MeshError } from "@pi-controller/schema";
 import { expect, it, vi } from "vitest";
-import { createRule, listRules, type RuleInput, updateRule } from "../contract/index.ts";
-import { type Body, block, is, keep, set, when } from "../testing/sample-rules.ts";
-import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+import * as z from "zod";
+import { createRule, listRules, type RuleInput, updateRule } from "./contract/index.ts";
+import { type Body, block, is, keep, set, when } from "./testing/sample-rules.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 const closed = is("door", "closed");
 const watering = keep(closed, "pump");
@@ -25,18 +26,22 @@ function saveTogether(home: TestHome, rules: readonly RuleInput[], { isNew = tru
 function countWrites(home: TestHome): () => Record<string, number> {
   const counts: Record<string, number> = {};
   const ruleWrites = vi.spyOn(home.disks, "set");
-  for (const node of [HOUSE, SHED])
-    home.otherFilesOf(node).beforeWrite = (file) => {
+  home.beforeRulesWrite = () => sleep(home.clock, 20);
+  for (const node of [HOUSE, SHED]) {
+    const write = (file: string) => {
       counts[`${node} ${file}`] = (counts[`${node} ${file}`] ?? 0) + 1;
       return sleep(home.clock, 20);
     };
+    home.otherFilesOf(node).beforeWrite = write;
+    vi.spyOn(home.node(node).ownEdits, "write").mockImplementation(() => write("resources.db"));
+  }
   return () => ({ ...counts, "rules.json": ruleWrites.mock.calls.length });
 }
 
 /** A node whose writes take no time has applied each change before the next one arrives. */
 async function startWithSlowCard(): Promise<TestHome> {
   const home = await TestHome.start();
-  home.otherFilesOf(SHED).beforeWrite = () => sleep(home.clock, 20);
+  home.beforeRulesWrite = () => sleep(home.clock, 20);
   return home;
 }
 
@@ -74,11 +79,16 @@ it("has each block of a batch on its node's card before the block takes effect",
 it("acknowledges no rule of a batch whose shared write fails, and applies all once the card has room", async () => {
   const home = await startWithSlowCard();
   // The card fills up after the checks.
-  home.otherFilesOf(HOUSE).beforeWrite = () => void home.fullDisks.add(SHED);
+  home
+    .node(HOUSE)
+    .documents.mesh.collection({ name: "resources/rules", schema: z.object({}) })
+    .observe(() => home.fullDisks.add(SHED));
   expect(await saveTogether(home, twenty(watering))).toEqual(Array(20).fill("UNAVAILABLE"));
   home.fullDisks.clear();
-  await home.clock.advance(MINUTE);
-  await expect.poll(() => statuses(home)).toEqual(Array(20).fill("active"));
+  // A group's checks take real time, during which the virtual clock would run away.
+  await expect
+    .poll(() => home.clock.advance(1_000).then(() => statuses(home)))
+    .toEqual(Array(20).fill("active"));
 });
 
 it("refuses only the second of two rules of a batch with the same name", async () => {

@@ -1,9 +1,9 @@
 import { NodeStatuses } from "@pi-controller/feature/node-status";
 import { sleep } from "@pi-controller/runtime";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { deleteRule, disableRule, updateRule } from "../contract/index.ts";
-import { is, keep } from "../testing/sample-rules.ts";
-import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+import { deleteRule, disableRule, updateRule } from "./contract/index.ts";
+import { is, keep } from "./testing/sample-rules.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
 const watering = keep(is("door", "closed"), "pump");
@@ -14,9 +14,8 @@ async function homeWithRule(): Promise<TestHome> {
   return home;
 }
 
-/** Edits the rule within a request's 8 seconds, while each record that these nodes store takes `writeMs`. */
-async function editSlowly(home: TestHome, nodes: readonly string[], writeMs: number, allowPending = false) {
-  for (const node of nodes) home.otherFilesOf(node).beforeWrite = () => sleep(home.clock, writeMs);
+/** Edits the rule within a request's 8 seconds. */
+async function editInTime(home: TestHome, allowPending = false) {
   const edit = { name, ...watering, displayName: "Edited", allowPending };
   try {
     return await home.call(updateRule, edit, { context: { timeoutMs: 8_000 } });
@@ -26,18 +25,24 @@ async function editSlowly(home: TestHome, nodes: readonly string[], writeMs: num
 }
 
 it("answers a save without waiting for the node's note that it has applied the change", async () => {
-  const { displayName, pending } = await editSlowly(await homeWithRule(), [SHED], 5_000);
+  const home = await homeWithRule();
+  home.otherFilesOf(SHED).beforeWrite = () => sleep(home.clock, 10_000);
+  vi.spyOn(home.node(SHED).ownEdits, "write").mockImplementation(() => sleep(home.clock, 10_000));
+  const { displayName, pending } = await editInTime(home);
   expect([displayName, pending]).toEqual(["Edited", undefined]);
 });
 
 it("answers a save that outlasts its request as pending, and then applies it", async () => {
   const home = await homeWithRule();
-  expect(await editSlowly(home, [HOUSE, SHED], 5_000, true)).toMatchObject({ pending: { change: "update" } });
+  home.beforeRulesWrite = () => sleep(home.clock, 10_000);
+  expect(await editInTime(home, true)).toMatchObject({ pending: { change: "update" } });
   expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "active" });
 });
 
 it("tells a caller that allows no pending change that a late save was stored", async () => {
-  await expect(editSlowly(await homeWithRule(), [HOUSE, SHED], 5_000)).rejects.toThrow("stays pending");
+  const home = await homeWithRule();
+  home.beforeRulesWrite = () => sleep(home.clock, 10_000);
+  await expect(editInTime(home)).rejects.toThrow("stays pending");
 });
 
 it("shows a rule as disabled although its node cannot write its report", async () => {

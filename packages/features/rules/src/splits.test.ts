@@ -1,8 +1,8 @@
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { describe, expect, it, vi } from "vitest";
-import { createRule, deleteRule, disableRule, enableRule, listRules, updateRule } from "../contract/index.ts";
-import { type Body, block, is, set, when } from "../testing/sample-rules.ts";
-import { HOUSE, infoOf, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+import { createRule, deleteRule, disableRule, listRules, updateRule } from "./contract/index.ts";
+import { type Body, block, is, set, when } from "./testing/sample-rules.ts";
+import { HOUSE, infoOf, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
 const closed = is("door", "closed");
@@ -68,31 +68,39 @@ async function restoreLostEdit(home: TestHome): Promise<void> {
 describe.each<[string, Body]>([
   ["on one node", watering],
   ["on two nodes", when(closed, set("lamp", "on"), set("pump", "on"))],
-])("the text of a rule %s, and whether it is enabled", (_where, body) => {
-  const enabling: Edit = (home, at) => home.call(enableRule, { name, allowPending: true }, { at });
+])("for a rule %s", (_where, body) => {
   const editing = saving({ ...body, displayName: "Edited" });
 
   it.each<[string, Edit, Edit]>([
     ["an earlier", disabling, editing],
     ["a later", editing, disabling],
-  ])("a text that has lost to %s disabling is restored as disabled", async (_when, one, other) => {
+  ])("an edit that has lost to %s disabling is restored as it was saved", async (_when, one, other) => {
     const home = await afterSplit(body, one, other);
-    await restoreLostEdit(home);
-    expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "disabled" });
-  });
-
-  it("an enabling that has lost to a new text is restored with that text", async () => {
-    const disabled = { ...body, enabled: false };
-    const home = await afterSplit(disabled, enabling, saving({ ...disabled, displayName: "Edited" }));
     await restoreLostEdit(home);
     expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "active" });
   });
+
+  it("two disablings are no conflict, even after a later edit", async () => {
+    const home = await afterSplit(body, disabling, disabling);
+    await editing(home, HOUSE);
+    expect(await home.peer(HOUSE).features.rules.conflicts?.()).toEqual([]);
+  });
 });
 
-it("a disabling that has lost to the new text of a block is restored with that text", async () => {
-  const home = await afterSplit(guarding, saving({ ...guarding, displayName: "Edited" }), disabling);
-  await restoreLostEdit(home);
-  expect(await home.rule()).toMatchObject({ displayName: "Edited", status: "disabled" });
+it("a pending edit keeps its author if somebody else discards its conflict", async () => {
+  const home = await TestHome.start(undefined, [{ name: "a", id: HOUSE }, { name: "b", id: SHED }, "c"]);
+  await home.stop(SHED);
+  home.partition(["c"]);
+  await saving(watering, createRule)(home, "c");
+  await home.clock.advance(MINUTE);
+  await saving({ ...watering, displayName: "Later" }, createRule)(home, HOUSE);
+  home.heal();
+  await home.clock.advance(MINUTE);
+  const [conflict] = (await home.peer(HOUSE).features.rules.conflicts?.()) ?? [];
+  await home.run(conflict?.discard(home.as("bob")) ?? expect.unreachable());
+  await home.start(SHED);
+  await home.clock.advance(MINUTE);
+  expect(await home.rule()).toMatchObject({ displayName: "Later", status: "active", author: "ada" });
 });
 
 describe("after a split", () => {

@@ -1,25 +1,28 @@
-// The changes of rules in the mesh's list of signed records.
+// The edits of rules in the mesh's list of signed records.
 import type { SignedRecord } from "@pi-controller/feature";
-import type { RuleSignaturesContext, RulesPorts } from "../ports.ts";
-import type { Change } from "../published.ts";
-import { digestOf } from "../signature.ts";
-import { digestOfChange } from "./change.ts";
+import type { OnNodes } from "@pi-controller/feature/resources";
+import { signedOf } from "./change.ts";
+import type { ChangedRule, RuleEdit } from "./contract/index.ts";
+import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
+import { digestOf } from "./signature.ts";
 
 type Components = Pick<RuleSignaturesContext, "signatures"> & Pick<RulesPorts, "jobs">;
 
 /**
- * A change that all its nodes have applied is history: from then on, the signature that counts is that of the rule.
+ * An edit that all its nodes have applied is history: from then on, the signature that counts is that of the rule.
  *
- * @param listed as their collection lists them
+ * @param listed as the store lists them
  */
 export async function signedChanges(
   components: Components,
+  onNodes: OnNodes<RuleEdit>,
   listed: readonly SignedRecord[],
-  pending: readonly Change[],
 ): Promise<SignedRecord[]> {
+  const unverified = onNodes.store.log.unverified().map((edit) => onNodes.wantedWith(edit));
+  const pending = [...onNodes.all(), ...unverified].filter((wanted) => onNodes.waitingFor(wanted).length > 0);
   const records: SignedRecord[] = [];
   for (const record of listed) {
-    const change = pending.find((each) => digestOfChange(each) === record.digest);
+    const change = pending.find(({ edit }) => edit.digest === record.digest);
     const isInEffect = record.isInEffect && record.problem === undefined;
     if (change === undefined) {
       records.push({ ...record, isInEffect, isObsolete: true, remove: undefined });
@@ -29,7 +32,7 @@ export async function signedChanges(
     // Removing an accepted change would delete the whole rule. It can be cancelled instead.
     const remove = record.isInEffect ? undefined : record.remove;
     const outer = { ...record, description, isInEffect, isObsolete: false, remove };
-    records.push(outer, ...(await innerRecords(components, change, outer)));
+    records.push(outer, ...(await innerRecords(components, change.spec?.rule, outer)));
   }
   return records;
 }
@@ -37,13 +40,13 @@ export async function signedChanges(
 /** No node publishes the signatures inside a pending change yet, and a withdrawal of access has to keep them. */
 async function innerRecords(
   { jobs, signatures }: Components,
-  { rule }: Change,
+  rule: ChangedRule | undefined,
   outer: SignedRecord,
 ): Promise<SignedRecord[]> {
   const lead = rule?.nodes[0];
   if (rule === undefined || lead === undefined) return [];
   const parts = [
-    { key: `${outer.key} (text)`, signature: rule.signature, digest: digestOf(lead, rule.text) },
+    { key: `${outer.key} (text)`, signature: rule.signature, digest: digestOf(lead, signedOf(rule).text) },
     ...Object.entries(rule.jobGrants).map(([job, signature]) => ({
       key: `${outer.key} (job ${job})`,
       signature,

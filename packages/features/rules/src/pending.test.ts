@@ -1,4 +1,4 @@
-import { refusal } from "@pi-controller/feature/testing";
+import { ForgedEdits, refusal } from "@pi-controller/feature/testing";
 import { describe, expect, it, vi } from "vitest";
 import {
   cancelRuleChange,
@@ -8,11 +8,12 @@ import {
   enableRule,
   getRule,
   listRules,
+  ruleResource,
   updateRule,
-} from "../contract/index.ts";
-import { changesCollection, rulesCollection } from "../published.ts";
-import { type Body, block, is, keep, set, when } from "../testing/sample-rules.ts";
-import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
+} from "./contract/index.ts";
+import { rulesCollection } from "./published.ts";
+import { type Body, block, is, keep, set, when } from "./testing/sample-rules.ts";
+import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
 const closed = is("door", "closed");
@@ -25,7 +26,7 @@ const unsigned = { context: { signIntent: () => Promise.reject(new Error("It can
 const save = (home: TestHome, body: Body, user = "ada") =>
   home.call(updateRule, { name, ...body, allowPending: true }, { user });
 const list = (home: TestHome) => home.call(listRules, {});
-const changesIn = (home: TestHome) => home.node(HOUSE).documents.mesh.collection(changesCollection);
+const changesIn = (home: TestHome) => new ForgedEdits(home.node(HOUSE), ruleResource.kind);
 const problemsOf = async (home: TestHome) => home.peer(HOUSE).features.rules.problems?.onRequest?.();
 
 async function shedOff(body: Body | null = watering): Promise<TestHome> {
@@ -212,8 +213,8 @@ describe("a node that returns", () => {
     const home = await shedOff();
     await home.call(disableRule, { name });
     await home.stop(HOUSE);
-    for (const change of changesIn(home).all())
-      await changesIn(home).put(name, { ...change, action: "delete" });
+    const forger = changesIn(home);
+    await forger.put(...forger.all().map((edit) => forger.altered(edit, { content: null })));
     home.mergeDocuments();
     await bringBack(home);
     expect(await home.call(getRule, { name })).toMatchObject({ status: "active" });
@@ -225,7 +226,7 @@ describe("a node that returns", () => {
     const old = changesIn(home).all();
     await home.call(disableRule, { name });
     for (const node of [HOUSE, SHED]) await home.stop(node);
-    for (const change of old) await changesIn(home).put(name, change);
+    await changesIn(home).put(...old);
     home.mergeDocuments();
     await bringBack(home);
     expect(await home.call(getRule, { name })).toMatchObject({ status: "disabled" });
@@ -304,7 +305,7 @@ describe("cancelling", () => {
     ["a move", (home) => save(home, when(closed, set("lamp", "on")))],
     ["disabling", (home) => home.call(disableRule, { name })],
     ["a deletion", (home) => home.call(deleteRule, { name, allowPending: true })],
-    ["several changes", (home) => save(home, edited).then(() => home.call(disableRule, { name }))],
+    ["several edits", (home) => save(home, edited).then(() => save(home, { ...edited, enabled: false }))],
   ])("%s leaves the node's file as it was", async (_what, change) => {
     const home = await shedOff();
     const file = home.disks.get(SHED);
@@ -318,6 +319,27 @@ describe("cancelling", () => {
       undefined,
     ]);
     expect([...home.disks]).toEqual([[SHED, file]]);
+  });
+
+  it("a disabling keeps the edit that was saved before it, which can be cancelled in turn", async () => {
+    const home = await shedOff();
+    await save(home, edited);
+    await home.call(disableRule, { name });
+    await home.call(cancelRuleChange, { name });
+    expect(await home.rule()).toMatchObject({
+      displayName: "Edited",
+      enabled: true,
+      pending: { change: "update" },
+    });
+    await home.call(cancelRuleChange, { name });
+    expect([(await home.rule()).displayName, (await home.rule()).pending]).toEqual([undefined, undefined]);
+  });
+
+  it("a move does not start a rule that was stopped without a signature before it", async () => {
+    const home = await shedOff(when(closed, set("lamp", "on")));
+    await home.call(disableRule, { name }, unsigned);
+    await save(home, watering);
+    await expect(home.call(cancelRuleChange, { name })).rejects.toThrow("its earlier version is not known");
   });
 
   it("a new rule deletes it", async () => {
@@ -418,8 +440,9 @@ it("lists the signatures inside a pending change, so that they outlive a change 
   const home = await shedOff();
   await save(home, edited);
   const [change] = changesIn(home).all();
+  const { rule } = ruleResource.spec.parse(change?.content);
   const listed = await home.peer(HOUSE).features.rules.signedRecords?.[0]?.list();
   expect(listed).toMatchObject(
-    [change, change?.rule].map((each) => ({ signature: each?.signature, problem: undefined })),
+    [change, rule].map((each) => ({ signature: each?.signature, problem: undefined })),
   );
 });

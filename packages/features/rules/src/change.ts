@@ -1,0 +1,120 @@
+// What an edit of a rule means. Its schema is in `contract/resource.ts`.
+import { hash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
+import { appliedSchema, type Wanted } from "@pi-controller/feature/resources";
+import { stateMap } from "@pi-controller/feature/state";
+import type { Access, NodeId } from "@pi-controller/schema";
+import { blocksOf, type ChangedRule, type RuleEdit, type RuleSpec } from "./contract/index.ts";
+import type { Submission } from "./messages.ts";
+import { withOnStale } from "./migrations/old-copies.ts";
+import { olderNodesOf } from "./migrations/older-nodes.ts";
+import { type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
+
+/** An edit's content, or a deletion. */
+export type Request = Omit<RuleEdit, "action"> & { readonly action: RuleEdit["action"] | "delete" };
+
+/** A stored edit. */
+export interface Change extends Request {
+  /** The revision of each published copy that the author has seen, by node. */
+  readonly replaces: Readonly<Record<NodeId, string>>;
+  readonly author: string;
+  readonly savedAt: string;
+  readonly olderNodes: readonly NodeId[] | undefined;
+}
+
+/** A node's `result` is the `fingerprintOf` the rule in its file. */
+export const appliedFormat = stateMap(appliedSchema);
+
+const specs = new WeakMap<object, PlacedSpec | undefined>();
+
+export function requestOf(name: string, spec: RuleEdit | undefined): Request {
+  return spec ?? { name, action: "delete" };
+}
+
+/** Rules cannot be renamed, so a rule's id is its name. */
+export function changeOf({ edit, id, spec }: Wanted<RuleEdit>): Change {
+  return {
+    ...requestOf(id, spec),
+    replaces: edit.holders ?? {},
+    author: edit.changedBy,
+    savedAt: edit.changedAt,
+    olderNodes: olderNodesOf(edit),
+  };
+}
+
+/** The rule that a change asks for. Undefined if it has no text, or one that this release cannot read. */
+export function specOfChange({ name, rule }: Pick<Request, "name" | "rule">): PlacedSpec | undefined {
+  if (rule === undefined) return undefined;
+  if (!specs.has(rule)) specs.set(rule, placedSpecSchema.safeParse(rule.body).data);
+  const spec = specs.get(rule);
+  return spec?.name === name ? spec : undefined;
+}
+
+export function signedOf({ body, jobGrants, signature }: ChangedRule): SignedRule {
+  return { text: JSON.stringify(body), signature, jobGrants };
+}
+
+/** The nodes that are to have a change's text, beginning with its lead. */
+export function targetsOf({ rule }: Pick<Request, "rule">): readonly NodeId[] {
+  return rule?.nodes ?? [];
+}
+
+/** Undefined unless the node is one of the targets. Only the lead gets the grants. */
+export function submissionFor(
+  { name, rule }: Pick<Request, "name" | "rule">,
+  node: NodeId,
+): Submission | undefined {
+  if (rule?.nodes.includes(node) !== true) return undefined;
+  const { followsZone, nodes } = rule;
+  return {
+    ...signedOf(rule),
+    name,
+    node,
+    ...(followsZone && { followsZone }),
+    ...(node !== nodes[0] && { jobGrants: {} }),
+  };
+}
+
+/** What a node is to have once it has applied a change. @param held what it has now */
+export function wantedAt(
+  change: Request,
+  node: NodeId,
+  held: PlacedSpec | undefined,
+): PlacedSpec | undefined {
+  if (change.rule !== undefined) return targetsOf(change).includes(node) ? specOfChange(change) : undefined;
+  if (change.action === "delete") return undefined;
+  return held && change.action === "disable" ? { ...held, enabled: false } : held;
+}
+
+export function digestOfSpec(spec: RuleSpec): string {
+  return hash("sha256", canonicalJson(spec)).slice(0, 32);
+}
+
+/** Like `digestOfSpec`, but the same for all copies of a rule. Null stands for no rule. */
+export function fingerprintOf(spec: RuleSpec | undefined): string | null {
+  return spec === undefined ? null : digestOfSpec(withOnStale(spec));
+}
+
+/** The rule's nodes also check the signer's rights with `demandEffects`. */
+export function rightToMake({ action, name }: Pick<Request, "action" | "name">): Access {
+  if (action === "create") return { verb: "create", resource: "rules" };
+  return { verb: action === "delete" ? "delete" : "update", resource: "rules", name };
+}
+
+export function blockedOutputsOf(spec: RuleSpec | undefined): string[] {
+  return spec?.enabled === true ? blocksOf(spec).map(({ device }) => device) : [];
+}
+
+/** Between concurrent edits, a block wins, and then a stop that ends no block. @param before the versions that it replaces */
+export function cautionOf(change: Request, before: readonly RuleSpec[]): boolean | "protects" {
+  const after = specOfChange(change);
+  const hadBlock = before.some((spec) => blockedOutputsOf(spec).length > 0);
+  if (change.action === "keep") return hadBlock && "protects";
+  if (blockedOutputsOf(after).length > 0) return "protects";
+  return after?.enabled !== true && !hadBlock;
+}
+
+export function describeChange({ action, name }: RuleEdit): string {
+  if (action === "keep") return `Cancellation of a change of the rule ${name}`;
+  return action === "disable" ? `Disabling of the rule ${name}` : `Rule ${name}`;
+}

@@ -71,10 +71,12 @@ export class DeviceReferences implements ObjectNames {
     };
   }
 
-  translateDownload({ definition, run }: DownloadImplementation): DownloadImplementation {
+  translateDownload(download: DownloadImplementation): DownloadImplementation {
+    const { definition } = download;
     return {
       definition,
-      run: (input, context) => this.#withIds([definition.input], input, (withIds) => run(withIds, context)),
+      run: (input, context) =>
+        this.#withIds([definition.input], input, (withIds) => download.run(withIds, context)),
     };
   }
 

@@ -111,6 +111,16 @@ export interface MemberSecurity extends CoreSecurity, Pick<Authentication, "obse
   certifyAppHost(host: string, password: string, context: CallContext): Promise<CertifiedKey>;
 }
 
+/** Its refusals call nodes and devices by their names. */
+function authorizer({ featurePorts, roster }: MemberSecurityComponents): SecurityUseCases["authorize"] {
+  return (principal, access) =>
+    authorize(
+      principal,
+      access,
+      (id) => roster.nameOf(id) ?? featurePorts().deviceReferences.nameOf(access.resource, id),
+    );
+}
+
 /** Assembles a member's authentication, authorisation, certificates, enrolment and audit log. Starts nothing. */
 export function createMemberSecurity(config: Config, components: MemberSecurityComponents): MemberSecurity {
   const { context, featurePorts, nodeKey, roster, trust } = components;
@@ -156,12 +166,7 @@ export function createMemberSecurity(config: Config, components: MemberSecurityC
   const inquiry = createRevocationInquiry(config, components);
   const useCases: SecurityUseCases = {
     ...authentication.useCases,
-    authorize: (principal, access) =>
-      authorize(
-        principal,
-        access,
-        (id) => nameOf(id) ?? featurePorts().deviceReferences.nameOf(access.resource, id),
-      ),
+    authorize: authorizer(components),
     enrolment,
     certificates: createCertificateUseCases(config, components, { keyring, certificates, ...signing }),
     audit: auditLog,

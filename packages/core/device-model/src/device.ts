@@ -2,7 +2,6 @@ import { displayNameSchema, dnsLabelSchema, nodeIdSchema, timestampSchema } from
 import * as z from "zod";
 import { type DeviceClass, deviceClasses } from "./classes.ts";
 import type { Onset } from "./demand.ts";
-import { anyFormulaSchema } from "./formula-names.ts";
 import { protectionSchema } from "./protection.ts";
 
 /** Refers to a device. It is a schema of its own, because the API finds the fields to translate by it: see `names.ts`. */
@@ -33,6 +32,9 @@ export const channelNameSchema = z
     /^[a-z][a-z0-9_]{0,31}$/,
     "must be a channel such as temperature, of up to 32 lower-case letters, digits and _",
   );
+
+/** A formula without the limits of `formulaSchema`, which it can exceed once it is shown with longer names. */
+export const anyFormulaSchema = z.string();
 
 /** A device, or one of its channels. */
 export const channelReferenceSchema = z

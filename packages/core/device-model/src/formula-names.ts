@@ -1,12 +1,10 @@
 // Finds the devices in a formula without loading its parser. Both use the same tokens, so a formula can read only the devices
 // whose rights were checked.
 import * as z from "zod";
-import type { DeviceInfo } from "./device.ts";
+import { anyFormulaSchema, type DeviceInfo } from "./device.ts";
 
 export const MAX_FORMULA_LENGTH = 500;
 
-/** Without the limits, which a stored formula can exceed once it is shown with longer names. */
-export const anyFormulaSchema = z.string();
 export const formulaSchema = anyFormulaSchema.min(1).max(MAX_FORMULA_LENGTH);
 
 /** A text with formulas between braces. */

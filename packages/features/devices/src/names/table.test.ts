@@ -42,7 +42,7 @@ it.each(Array.from({ length: 10 }, (_, seed) => seed))(
       const device = pick();
       records.set(device, { device, name: pick(), rank: Math.floor(random.next() * 2) });
       const { idOf, nameOf } = nameTable([...records.values()]);
-      const reversed = nameTable([...records.values()].reverse());
+      const reversed = nameTable([...records.values()].toReversed());
       texts = [...new Set(texts.flatMap((text) => [text, idOf(text), nameOf(text)]))];
       expect(texts.map((text) => [nameOf(idOf(text)), idOf(nameOf(text))])).toEqual(
         texts.map((text) => [text, text]),

@@ -30,6 +30,7 @@ import {
   usedBeforePause,
 } from "./decision.ts";
 import { GuardedOutput } from "./guarded-output.ts";
+import { followInputs } from "./inputs.ts";
 import { canWaitOut, Intent } from "./intent.ts";
 import { InterlockedOutput } from "./interlocked-output.ts";
 import type { Interlocks } from "./interlocks.ts";
@@ -75,7 +76,6 @@ export class OutputController implements Controller {
   #record: DeviceRecord;
   #interlock: InterlockedOutput | undefined;
   #unfollow: Unsubscribe | undefined;
-  #unobserveNames: Unsubscribe | undefined;
   #state: DeviceState = UNKNOWN;
   /** Whether it is stopped because the peer has stalled. */
   #hasStalled = false;
@@ -113,7 +113,7 @@ export class OutputController implements Controller {
 
   /** Takes the device's settings, and from then on the commands and demands of rules. Call it while no driver runs. */
   configure(record: DeviceRecord, start: OutputStart): void {
-    const { clock, demands, names } = this.#components;
+    const { clock } = this.#components;
     this.#leaveInterlock();
     this.#record = record;
     // A restart, move or rename counts as a state change. That needs no stored time, and is correct when the clock starts in 1970.
@@ -130,12 +130,7 @@ export class OutputController implements Controller {
       if (this.#protection.lockout?.state === "holds") this.#pin.held?.remote?.abandonOn();
       return this.#passes.run();
     });
-    this.#unfollow ??= demands.follow(record.name, (rule, demand) => {
-      this.#intent.setDemand(rule, demand);
-      this.#passes.request();
-    });
-    // Its reason may name a thermostat or another output. The pass finds nothing to write.
-    this.#unobserveNames ??= names.observe(() => this.#passes.request());
+    this.#unfollow ??= followInputs(this.#components, record.name, this.#intent, this.#passes);
   }
 
   /** Controls a reserved pin from the driver's start until its stop, which leaves the pin as it is. */
@@ -188,7 +183,6 @@ export class OutputController implements Controller {
   /** For a device that is deleted, or is no longer this kind of output. Call it after its pin was released. */
   close(): void {
     this.#unfollow?.();
-    this.#unobserveNames?.();
     this.#leaveInterlock();
   }
 

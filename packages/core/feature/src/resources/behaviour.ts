@@ -169,6 +169,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   titleOf?(this: void, spec: Spec): string;
   /** For the list of signed records: whether the feature asks `isUnderReview`, or obeys the limits of `unverified` edits. */
   readonly inReview?: "restricts" | "stops";
+  /** Set if the feature acts on the time of the last change. Signing the same content again then keeps that time. */
+  readonly keepsChangedAt?: true;
   readonly file?: FileOptions<Spec>;
   readonly secret?: SecretOptions<Spec>;
   readonly parts?: Parts;

@@ -16,6 +16,7 @@ import {
   hasSeen,
   headsAmong,
   isFormer,
+  LOST_VERSION,
   MAIN,
   recordSchema,
   toOwnEdit,
@@ -68,6 +69,8 @@ export interface Draft extends Pick<EditText, "holders" | "repeats"> {
   /** Those of them that it replaces. The others stay conflicts. */
   readonly replaces: readonly Edit[];
   readonly rank: keyof typeof RANKS;
+  /** By default, now. */
+  readonly changedAt?: string | undefined;
 }
 
 /** The edits of one kind that this node has accepted. It verifies those that arrive, and writes back those that the document lacks. */
@@ -263,13 +266,15 @@ export class EditLog implements Service {
       ...resource,
       kind: this.name,
       revision: Math.max(0, ...heads.map(({ revision }) => revision)) + 1,
-      changedAt: new Date(now()).toISOString(),
       changedBy: call.requester.userName,
       node: nodes.self,
     };
+    const signedAt = new Date(now()).toISOString();
     const edits: Edit[] = [];
-    for (const draft of drafts)
-      edits.push(await this.#sign({ ...shared, ...this.#order(resource.id, draft) }, call));
+    for (const draft of drafts) {
+      const { changedAt = signedAt } = draft;
+      edits.push(await this.#sign({ ...shared, changedAt, ...this.#order(resource.id, draft) }, call));
+    }
     return edits;
   }
 
@@ -382,8 +387,9 @@ export class EditLog implements Service {
   #accept(edits: readonly Edit[], { isSaved = false } = {}): void {
     const changed = new Set<string>();
     const overruled: Edit[] = [];
-    for (const edit of edits) {
-      if (this.#isKnown(edit)) continue;
+    const hasLost = ({ version }: Edit) => version === LOST_VERSION;
+    for (const edit of edits.toSorted((one, other) => Number(hasLost(one)) - Number(hasLost(other)))) {
+      if (this.#isKnown(edit) || (hasLost(edit) && this.headsOf(edit).length === 0)) continue;
       const others = this.headsOf(edit).filter(({ digest }) => digest !== edit.digest);
       const heads = headsAmong([edit, ...others]);
       this.#heads.set(edit.id, new Map(this.#heads.get(edit.id)).set(edit.part, heads));
@@ -425,7 +431,10 @@ export class EditLog implements Service {
   #isMissing(head: Edit): boolean {
     const heads = this.headsOf(head);
     const ofPart = this.#publishedOf(head.id).filter((edit) => isSamePart(edit, head));
-    const isThere = ofPart.some((edit) => edit.digest === head.digest && edit.signature === head.signature);
+    const isThere = ofPart.some(
+      (edit) =>
+        edit.digest === head.digest && edit.signature === head.signature && edit.version === head.version,
+    );
     if (isThere || !heads.includes(head)) return false;
     // A lone deletion has nothing to hide.
     const isLoneDeletion = head.content === null && ofPart.length === 0 && heads.length === 1;

@@ -84,6 +84,9 @@ export function isFormer({ record }: Edit): boolean {
   return "source" in record;
 }
 
+/** The version of an old record that had lost a conflict. It ranks below all others, and counts only beside a winner. */
+export const LOST_VERSION = -1;
+
 export function toOwnEdit({ digest, id, part, record, version }: Edit, isHead: boolean): OwnEdit {
   return { digest, id, part, version, isHead, record: JSON.stringify(record) };
 }
@@ -101,6 +104,7 @@ export function winnerFirst(one: Edit, other: Edit): number {
 export function hasSeen(edit: Edit, other: Edit): boolean {
   // A node that is upgraded late has made its edits without knowing those of the upgraded ones.
   if (winnerFirst(edit, other) >= 0 || (isFormer(edit) && !isFormer(other))) return false;
+  if (isFormer(edit) && other.version === LOST_VERSION) return false;
   return hasSeenVersion(edit, editOf(other));
 }
 

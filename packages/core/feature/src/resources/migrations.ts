@@ -5,7 +5,7 @@ import { parseJson } from "@pi-controller/schema";
 import { lineageSchema, plausibleLineage } from "@pi-controller/trust/lineage";
 import * as z from "zod";
 import type { Formerly } from "./behaviour.ts";
-import { type Edit, type FormerSource, MAIN, toOwnEdit } from "./edit.ts";
+import { type Edit, type FormerSource, LOST_VERSION, MAIN, toOwnEdit } from "./edit.ts";
 import type { OwnEdits } from "./own-edits.ts";
 
 /** What an old record says. Everything but its lineage must follow from what `digest` covers. */
@@ -52,7 +52,8 @@ export function withLostEdits(source: FormerSource): FormerSource[] {
 
 /**
  * The source, and the deletions in the notes that 0.4.0 kept beside a collection without versions. They have no signature, so users are asked about them.
- * Other notes repeat a record. They are read as the oldest deletions, which have no effect, so that the next edit removes them.
+ * A note of another record than the one in force is an open conflict, until the next edit.
+ * The remaining notes are read as the oldest deletions, which have no effect, so that the next edit removes them.
  *
  * @param nameOf gives the resource's name for a key of the collection
  */
@@ -70,7 +71,14 @@ export function withUnsignedDeletions(source: FormerSource, nameOf: (key: string
       signature: null,
     }),
   );
-  return [source, deletions];
+  const read: FormerSource["read"] = (former) => {
+    const note = deletions.read(former);
+    const isEdit = note !== undefined && "record" in former && Reflect.get(former, "version") !== null;
+    const edit = isEdit ? source.read(Object(former.record) as object) : undefined;
+    if (note === undefined || edit === undefined) return note;
+    return { ...edit, key: note.key, record: note.record, version: LOST_VERSION, lineage: undefined };
+  };
+  return [source, { ...deletions, read }];
 }
 
 /**

@@ -23,6 +23,10 @@ const sources = formerSetting("motto", {
   schema: () => z.object({ text: z.string() }),
 });
 
+function oldRecord(text: string) {
+  return { text, signature: `ada/${hash("sha256", canonicalJson({ kind: "the motto", text }))}` };
+}
+
 async function start() {
   const mesh = new TestMesh({
     manifests: [manifest],
@@ -45,10 +49,12 @@ async function start() {
       await mesh.clock.advance(1_000);
       return (await mesh.call(procedures.get, {}, { at: "b" })).text;
     },
-    putOld: (text: string) => {
-      const signature = `ada/${hash("sha256", canonicalJson({ kind: "the motto", text }))}`;
-      return mesh.run(collection("motto").put("mesh", { text, signature }));
-    },
+    putOld: (text: string) => mesh.run(collection("motto").put("mesh", oldRecord(text))),
+    putNote: (text: string, version: number) =>
+      mesh.run(
+        collection("edits-motto").put(text, { id: text, key: "mesh", version, record: oldRecord(text) }),
+      ),
+    conflicts: async () => mesh.peer("b").features.motto.conflicts?.(),
   };
 }
 
@@ -60,6 +66,24 @@ it("a setting can be read and deleted while it is not set", async () => {
 
 it("a setting that was never set has an empty history", async () => {
   expect(await (await start()).mesh.call(procedures.history, {})).toEqual({ items: [] });
+});
+
+it("an open conflict of an earlier release is listed until it is discarded", async () => {
+  const { conflicts, mesh, putNote, putOld, read } = await start();
+  await putOld("won");
+  await putNote("won", 9);
+  await putNote("lost", 8);
+  expect(await read()).toBe("won");
+  const listed = await conflicts();
+  expect(listed).toMatchObject([{ lost: { content: { text: "lost" } } }]);
+  await mesh.run(Promise.resolve(listed?.[0]?.discard(mesh.caller({ at: "b" }))));
+  expect([await read(), await conflicts()]).toEqual(["won", []]);
+});
+
+it("a record that had lost to a deletion in an earlier release does not come back", async () => {
+  const { putNote, read } = await start();
+  await putNote("lost", 8);
+  expect(await read()).toBe("none");
 });
 
 it("the next edit of a setting removes its old record and notes", async () => {

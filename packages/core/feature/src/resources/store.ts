@@ -208,11 +208,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
         throw new MeshError("FAILED_PRECONDITION", `${capitalized(this.subjectOf(name))} has changed`);
       for (const each of [edit, ...replaces]) demandAll(call.requester, this.rightsOf(each));
       const repeats = holders && content === edit.content ? (edit.repeats ?? edit.digest) : undefined;
-      await this.log.commit(
-        { id, name },
-        [{ holders, repeats, part, content, heads, replaces: [edit, ...replaces], rank: "lowest" }],
-        call,
-      );
+      const changedAt = this.behaviour.keepsChangedAt && edit.changedAt;
+      const draft = { holders, repeats, changedAt, part, content, heads, replaces: [edit, ...replaces] };
+      await this.log.commit({ id, name }, [{ ...draft, rank: "lowest" }], call);
     });
   }
 

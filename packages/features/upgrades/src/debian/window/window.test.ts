@@ -195,6 +195,18 @@ describe("a weekly window", () => {
     expect(changes()).toEqual(["install a"]);
   });
 
+  it("stays open when a user signs it again to keep it", async () => {
+    const { changes, mesh, pass } = await withWindow(["a"]);
+    await pass(11);
+    mesh.setTime(mesh.peer("a").contextOf(manifest).now() + 70 * MINUTE_MS);
+    const signed = mesh.peer("a").features["updates"]?.signedRecords ?? [];
+    const [window] = (await signed.find(({ kind }) => kind === "debian-update-window")?.list()) ?? [];
+    if (window === undefined) throw new Error("The window is not among the signed records");
+    await mesh.run(window.keep(mesh.caller()));
+    await pass(20);
+    expect(changes()).toEqual(["install a"]);
+  });
+
   it("opens again a week later", async () => {
     const { changes, list, machine, mesh, pass } = await withWindow(["a"]);
     await pass(140);

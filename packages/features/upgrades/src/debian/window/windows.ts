@@ -33,6 +33,8 @@ export function createWindows(
         return window;
       },
     },
+    // Otherwise signing it again would close it while it is open.
+    keepsChangedAt: true,
     // A window lets nodes install packages and restart while nobody is watching.
     isCautious: (window) => window === undefined,
     inReview: "stops",

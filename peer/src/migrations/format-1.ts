@@ -18,6 +18,7 @@ import * as nodes from "@pi-controller/nodes/migrations/signed-labels";
 import * as rules from "@pi-controller/rules/migrations";
 import { type Clock, ifThere, type KeyCipher, type Logger, writePrivateFile } from "@pi-controller/runtime";
 import type { Manifest } from "@pi-controller/schema";
+import * as templates from "@pi-controller/templates/migrations";
 import * as upgrades from "@pi-controller/upgrades/migrations";
 import * as views from "@pi-controller/views/migrations";
 import * as workloads from "@pi-controller/workloads/migrations";
@@ -49,6 +50,7 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
   [manifests.clusters, clusters],
   [manifests.backups, backups],
   [manifests.upgrades, upgrades],
+  [manifests.templates, templates],
   [manifests.views, views],
   [manifests.roster, nodes],
   [manifests.workloads, workloads],

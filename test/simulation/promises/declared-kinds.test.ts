@@ -68,8 +68,8 @@ it("demands only rights that a manifest declares", () => {
 it("lets a file save every kind that does not name the command which makes it", () => {
   const onlyListed = declared.filter(({ kind }) => fileProcedures(kind).save === undefined);
   const unexplained = onlyListed.filter(({ kind }) => kind.file?.madeBy === undefined);
-  // Their section is written by hand.
-  expect(unexplained.map(({ kind }) => kind.kind)).toEqual(["rules"]);
+  // Their sections are written by hand.
+  expect(unexplained.map(({ kind }) => kind.kind).toSorted()).toEqual(["node-templates", "rules"]);
 });
 
 it("names only commands that exist", () => {

@@ -10,7 +10,6 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["device-change", "The labels of a device whose node is off", "devices/src/changes/labels.test.ts"],
   ["device-change", "The wiring of a device whose node is off", "devices/src/changes/pending.test.ts"],
   ["job", "a schedule", "jobs/src/conflicts.test.ts"],
-  ["node-template", "a node template", "templates/src/templates.test.ts"],
   ["rule-change", "a rule", "rules/src/splits.test.ts"],
 ];
 
@@ -35,6 +34,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "cluster-template",
     "mqtt-connection",
     "node-label",
+    "node-template",
     "service-offer",
     "pin-setting",
     "image",

@@ -19,6 +19,7 @@ import {
 } from "@pi-controller/procedures/resource-file";
 import { ruleResource } from "@pi-controller/rules/contract";
 import { nodeIdSchema } from "@pi-controller/schema";
+import { nodeTemplates } from "@pi-controller/templates/contract";
 import { type ViewSpec, views as viewsKind } from "@pi-controller/views/contract";
 import * as z from "zod";
 import { ifAllowed } from "../if-answered.ts";
@@ -80,7 +81,9 @@ export const nodes: Section<DeclaredItem<NodeNaming>> = {
 export const declaredSections: readonly Section[] = kinds
   .filter(
     ({ kind }) =>
-      ![viewsKind, ruleResource, meshLocation, meshTimeZone, nodeNaming].some((each) => each.kind === kind),
+      ![viewsKind, ruleResource, meshLocation, meshTimeZone, nodeNaming, nodeTemplates].some(
+        (each) => each.kind === kind,
+      ),
   )
   .map(sectionOf)
   .toSorted((one, other) => one.key.localeCompare(other.key, "en"));

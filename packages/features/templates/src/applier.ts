@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { MeshError } from "@pi-controller/schema";
-import type { Entry, TemplateSpec } from "./contract/index.ts";
+import { type Entry, sequencesOf, type TemplateSpec } from "./contract/index.ts";
 import { simultaneous, withOwnDisplayName } from "./names.ts";
 import type {
   Author,
@@ -15,7 +15,6 @@ import type {
   RuleInstances,
 } from "./ports.ts";
 import type { MadeInstance } from "./records.ts";
-import { sequencesOf } from "./template.ts";
 
 /** By name, in the order of creation. */
 export type Made = Map<string, MadeInstance>;

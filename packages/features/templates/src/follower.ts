@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
-import type { NodeStatuses } from "@pi-controller/feature/node-status";
+import { OnNodes, type ResourceStore, type Wanted } from "@pi-controller/feature/resources";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
-import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { abortable, Reconciler, unlessLate } from "@pi-controller/runtime";
-import { type Labels, labelsSchema, MeshError, toNodeName } from "@pi-controller/schema";
+import { abortable, Reconciler, type Service, Subscriptions, unlessLate } from "@pi-controller/runtime";
+import { type Labels, labelsSchema, MeshError, type NodeId, toNodeName } from "@pi-controller/schema";
 import * as z from "zod";
 import { Applier, type ApplierComponents, type Kind } from "./applier.ts";
 import { inLabelSyntax, MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contract/index.ts";
 import { prefixAmong } from "./names.ts";
 import type { TemplatesComponents } from "./ports.ts";
-import { instancesCollection, madeInstanceSchema, type TemplateRecord } from "./records.ts";
-import { follows, isListed, type NodeLabels } from "./targets.ts";
-import { digestOf, specOf, stampOf } from "./template.ts";
+import { instancesAt, instancesCollection, madeInstanceSchema } from "./records.ts";
+import { follows, isExcluded, isListed, type NodeLabels } from "./targets.ts";
+
+type Template = Wanted<TemplateSpec>;
 
 const madeSchema = z.array(madeInstanceSchema);
 const followedSchema = z.object({
@@ -33,92 +33,103 @@ const NOTHING = { devices: [], rules: [] };
 
 const MAX_PREFIX_LENGTH = 62 - MAX_ENTRY_NAME_LENGTH;
 
-/** No event announces the end of these. */
-const TRANSIENT_CODES = ["UNAVAILABLE", "RESOURCE_EXHAUSTED", "INTERNAL"];
-
 /** A disk that hangs must not keep a freezer off. */
 const CATCH_UP_WITHIN_MS = 30_000;
 
-export interface FollowerComponents extends TemplatesComponents {
-  readonly accepted: () => readonly TemplateRecord[];
-  readonly records: Pick<VersionedCollection<TemplateRecord>, "problemOf" | "unverified">;
-  readonly statuses: NodeStatuses;
-}
+/** What `OnNodes` gets as the revision of a template's instances. They have none, since each node names its own. */
+const HELD = "instances";
 
-/** Applies the templates that are for this node, and reports how far it has come. */
-export class Follower {
-  readonly #components: FollowerComponents;
+/** Applies the templates that are for this node, and publishes what they have made. */
+export class Follower implements Service {
+  readonly name = "node templates";
+  readonly onNodes: OnNodes<TemplateSpec>;
+  readonly #components: TemplatesComponents;
   readonly #file: StateMap<Followed>;
-  /** By template: the record that was tried last, and why it has failed. */
-  readonly #outcomes = new Map<string, { readonly record: TemplateRecord; readonly problem?: string }>();
   /** By template: the instances that differed from it after the last pass. */
   readonly #edited = new Map<string, string[]>();
-  readonly #passes: Reconciler;
-  /** Separate, because a write to the document can wait for other nodes, and outputs wait for a pass. */
-  readonly #reports: Reconciler;
+  /** Not part of a pass, because a write to the document can wait for other nodes, and outputs wait for a pass. */
+  readonly #publisher: Reconciler;
+  readonly #subscriptions = new Subscriptions();
+  readonly #started = Promise.withResolvers<void>();
   readonly #stopped = new AbortController();
-  #cardLabels: Labels | undefined;
-  #isStarting = true;
+  #cardLabels: Labels = {};
+  #isObservingNode = false;
+  #haveRulesStarted = false;
 
-  constructor(components: FollowerComponents) {
+  constructor(components: TemplatesComponents, store: ResourceStore<TemplateSpec, unknown>) {
     this.#components = components;
     this.#file = components.state.open("instances", followedFormat);
-    this.#passes = new Reconciler(components, {
-      pass: () => this.#pass(),
-      failureMessage: "Could not apply the node templates",
-      retry: { initialMs: 1_000, maximumMs: 30_000, jitterFraction: 0.2 },
+    this.onNodes = new OnNodes(store, {
+      nodesOf: (spec) => this.nodesOf(spec),
+      heldAt: (node, name) => (this.#isFollowing(node, name) ? HELD : undefined),
+      apply: (template) => this.#apply(template).finally(() => this.#publisher.trigger()),
     });
-    this.#reports = new Reconciler(components, {
-      pass: () => this.#report(),
-      failureMessage: "Could not report which node templates this node has applied",
+    this.#publisher = new Reconciler(components, {
+      pass: () => this.#publish(),
+      failureMessage: "Could not publish what the node templates have made on this node",
     });
   }
 
-  trigger(): void {
-    this.#passes.trigger();
+  async start(): Promise<void> {
+    const { cardLabels, labels } = this.#components;
+    await this.#file.load();
+    this.#cardLabels = inLabelSyntax(await cardLabels());
+    this.#subscriptions.add(labels.observe(() => this.onNodes.retry()));
+    await this.onNodes.start();
+    this.#started.resolve();
   }
 
-  /** Stops the rules that have changed while this node was off, and adds new blocks. A later pass reports any failure. */
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#publisher.stop();
+    this.#stopped.abort();
+    await this.onNodes.stop();
+  }
+
+  /** The nodes that are to follow it. Only a node itself knows the labels on its card, so for the others this is an estimate. */
+  nodesOf(spec: TemplateSpec): NodeId[] {
+    const { labels, nodes } = this.#components;
+    const selector = inLabelSyntax(spec.labels);
+    return nodes.all().filter((node) => {
+      if (node === nodes.self) return this.#isForThisNode(spec);
+      const known = labels.labelsOf(node);
+      return this.#isFollowing(node, spec.name)
+        ? !isExcluded(selector, known)
+        : follows(selector, known, undefined);
+    });
+  }
+
+  /** Stops the rules that have changed while this node was off, and adds new blocks. Never rejects: a later pass reports any failure. */
   async prepare(): Promise<void> {
-    for (const record of await this.#load()) {
-      const followed = this.#file.get(record.name);
-      if (followed?.selector === undefined || !this.#isStarting) continue;
-      await this.#change(record, followed, async (applier) => {
-        await applier.prepare(this.#wanted(record) ?? NOTHING, followed.prefix);
+    // Rules start first, and so can ask before this feature runs.
+    await this.#started.promise;
+    if (this.#file.values().length === 0) return;
+    await this.onNodes.store.log.adopt().catch(() => undefined);
+    await this.#components.labels.adopt().catch(() => undefined);
+    for (const template of this.onNodes.all()) {
+      const followed = this.#file.get(template.id);
+      if (followed?.selector === undefined || this.#haveRulesStarted) continue;
+      await this.#change(template, followed, async (applier) => {
+        await applier.prepare(this.#wanted(template) ?? NOTHING, followed.prefix);
         return {};
       }).catch(() => undefined);
     }
   }
 
-  /** Resolves once this node has tried the templates that are accepted by now, or at once if none has made the device. */
+  /** Resolves once this node has tried the templates that it knows by now, or at once if none has made the device. Never rejects. */
   async catchUp(device: string): Promise<void> {
-    await this.#file.load();
+    const { clock, state } = this.#components;
+    if (!state.exists("instances")) return;
+    await this.#started.promise;
     if (this.#ownerOf("devices", device) === undefined) return;
-    this.trigger();
-    const tried = abortable(this.#passes.caughtUp(), this.#stopped.signal);
-    await unlessLate(this.#components.clock, CATCH_UP_WITHIN_MS, tried, async () => undefined);
+    const tried = abortable(this.onNodes.catchUp(), this.#stopped.signal).catch(() => undefined);
+    await unlessLate(clock, CATCH_UP_WITHIN_MS, tried, async () => undefined);
   }
 
-  async stop(): Promise<void> {
-    this.#stopped.abort();
-    this.#passes.stop();
-    this.#reports.stop();
-    await this.#passes.settled();
-  }
-
-  async #pass(): Promise<void> {
-    for (const record of await this.#load()) if (!this.#passes.isStopped) await this.#try(record);
-    this.#reports.trigger();
-  }
-
-  async #load(): Promise<readonly TemplateRecord[]> {
-    const { accepted, cardLabels, labels } = this.#components;
-    await this.#file.load();
-    this.#cardLabels ??= inLabelSyntax(await cardLabels());
-    // A template is saved after the labels that it rests on.
-    const records = accepted();
-    await labels.adopt();
-    return records;
+  #isFollowing(node: NodeId, name: string): boolean {
+    const { documents, nodes } = this.#components;
+    const isStored = node === nodes.self && this.#file.get(name)?.selector !== undefined;
+    return isStored || instancesAt(documents, node, name) !== undefined;
   }
 
   #ownLabels(): NodeLabels {
@@ -126,59 +137,61 @@ export class Follower {
     return { ...own, first: { ...this.#cardLabels, ...own.first } };
   }
 
-  async #try(record: TemplateRecord): Promise<void> {
-    try {
-      await this.#follow(record);
-      this.#outcomes.set(record.name, { record });
-    } catch (cause) {
-      if (this.#stopped.signal.aborted) return;
-      const isExpected = cause instanceof MeshError;
-      if (!isExpected)
-        this.#components.logger.error({ error: cause, template: record.name }, "Could not apply a template");
-      const error = isExpected ? cause : new MeshError("INTERNAL", "It ran into an unexpected error");
-      this.#outcomes.set(record.name, { record, problem: error.message });
-      if (TRANSIENT_CODES.includes(error.code)) this.#passes.retryLater();
-    }
+  #isForThisNode({ labels, name }: TemplateSpec): boolean {
+    return follows(inLabelSyntax(labels), this.#ownLabels(), this.#file.get(name)?.selector);
   }
 
   /** @returns undefined unless this node is to follow it */
-  #wanted(record: TemplateRecord): TemplateSpec | undefined {
-    const spec = specOf(record);
-    const followed = this.#file.get(record.name)?.selector;
-    if (spec === undefined && record.content !== null && followed !== undefined)
+  #wanted({ edit, id, spec }: Template): TemplateSpec | undefined {
+    if (spec === undefined && edit.content !== null && this.#file.get(id)?.selector !== undefined)
       throw new MeshError("UNIMPLEMENTED", "It cannot read this template: upgrade it first");
-    return spec && follows(inLabelSyntax(spec.labels), this.#ownLabels(), followed) ? spec : undefined;
+    return spec && this.#isForThisNode(spec) ? spec : undefined;
   }
 
-  async #follow(record: TemplateRecord): Promise<void> {
-    const before = this.#file.get(record.name);
-    if (this.#wanted(record) === undefined && before?.selector === undefined) return;
+  /** See `NodeBehaviour.apply`. */
+  async #apply(template: Template): Promise<typeof HELD | null | undefined> {
+    const { isTakingOver, labels, rulesStarted } = this.#components;
+    this.#observeNode();
     // Changing an output waits for the rules, which wait for `prepare`.
-    await abortable(this.#components.rulesStarted(), this.#stopped.signal);
-    this.#isStarting = false;
-    return this.#bringUpToDate(record, this.#file.get(record.name));
+    await abortable(rulesStarted(), this.#stopped.signal);
+    this.#haveRulesStarted = true;
+    // A template is saved after the labels that it rests on.
+    await labels.adopt();
+    const [spec, before] = [this.#wanted(template), this.#file.get(template.id)];
+    if (spec === undefined) {
+      if (before?.selector !== undefined) await this.#leave(template, before);
+      return null;
+    }
+    // The replacement brings the old node's instances along, with their history.
+    if (before?.selector === undefined && isTakingOver()) return undefined;
+    await this.#follow(template, spec, before);
+    return HELD;
   }
 
-  async #bringUpToDate(record: TemplateRecord, before: Followed | undefined): Promise<void> {
-    const spec = this.#wanted(record);
-    if (spec === undefined) return before?.selector === undefined ? undefined : this.#leave(record, before);
-    // The replacement brings the old node's instances along, with their history.
-    if (before?.selector === undefined && this.#components.isTakingOver()) return this.#passes.retryLater();
+  /** Observing the devices has a cost, so it begins with the first template for this node. */
+  #observeNode(): void {
+    if (this.#isObservingNode) return;
+    this.#isObservingNode = true;
+    this.#subscriptions.add(this.#components.observeNode(() => this.onNodes.retry()));
+  }
+
+  async #follow(template: Template, spec: TemplateSpec, before: Followed | undefined): Promise<void> {
+    const { signature } = template.edit;
     const prefix = before?.prefix ?? (await this.#newPrefix(spec));
     const followed = { devices: [], rules: [], ...before, prefix, selector: inLabelSyntax(spec.labels) };
-    await this.#change(record, followed, async (applier) => {
-      const isSignedAnew = followed.signature !== record.signature;
+    await this.#change(template, followed, async (applier) => {
+      const isSignedAnew = followed.signature !== signature;
       // Whoever has removed a label expects the node to delete nothing, even if that change could not be signed.
       const onlyStops = !isListed(followed.selector, this.#ownLabels());
-      this.#edited.set(record.name, await applier.apply(spec, prefix, { isSignedAnew, onlyStops }));
-      return { signature: record.signature };
+      this.#edited.set(template.id, await applier.apply(spec, prefix, { isSignedAnew, onlyStops }));
+      return { signature };
     });
   }
 
   /** Only the deletion of the template deletes anything, because taking a label away does not ask for that. */
-  async #leave(record: TemplateRecord, followed: Followed): Promise<void> {
-    await this.#change(record, followed, async (applier) => {
-      if (record.content === null) await applier.apply(NOTHING, followed.prefix);
+  async #leave(template: Template, followed: Followed): Promise<void> {
+    await this.#change(template, followed, async (applier) => {
+      if (template.edit.content === null) await applier.apply(NOTHING, followed.prefix);
       else await applier.release();
       return { selector: undefined };
     });
@@ -186,7 +199,7 @@ export class Follower {
 
   /** Stores what has been made even if `work` fails. @param work returns what else to store if it succeeds */
   async #change(
-    record: TemplateRecord,
+    template: Template,
     followed: Followed,
     work: (applier: Applier) => Promise<Partial<Followed>>,
   ): Promise<void> {
@@ -197,25 +210,24 @@ export class Follower {
     const store = async (): Promise<void> => {
       const instances = { devices: [...made.devices.values()], rules: [...made.rules.values()] };
       const after = { ...followed, ...result, ...instances, adoptedRules: [...adoptedRules] };
-      if (!isDeepStrictEqual(after, this.#file.get(record.name))) await this.#file.set(record.name, after);
+      if (!isDeepStrictEqual(after, this.#file.get(template.id))) await this.#file.set(template.id, after);
     };
     try {
       const hasApplied = followed.signature !== undefined;
-      result = await work(await this.#applierFor(record, { adoptedRules, hasApplied, made, store }));
+      result = await work(await this.#applierFor(template, { adoptedRules, hasApplied, made, store }));
     } finally {
       await store();
     }
   }
 
   async #applierFor(
-    record: TemplateRecord,
+    { edit: { digest, signature }, id: template }: Template,
     memory: Pick<ApplierComponents, "adoptedRules" | "hasApplied" | "made" | "store">,
   ): Promise<Applier> {
     const { devices, evidence, rules } = this.#components;
-    const { name: template, signature } = record;
     const ownerOf = (kind: Kind, name: string) => this.#ownerOf(kind, name, template);
     const author = async () => ({
-      requester: await evidence.verifyIntent(signature, digestOf(record), { isLasting: true }),
+      requester: await evidence.verifyIntent(signature, digest, { isLasting: true }),
       signature,
       template,
     });
@@ -245,11 +257,10 @@ export class Follower {
     return toNodeName(`${name.slice(0, MAX_PREFIX_LENGTH - 6)}-${nodes.self.slice(-5)}`);
   }
 
-  async #report(): Promise<void> {
-    const { documents, statuses } = this.#components;
-    const published = documents.own.collection(instancesCollection);
-    const outcomes = new Map([...this.#outcomes, ...(await this.#unverified())]);
-    for (const [name, { problem, record }] of outcomes) {
+  /** The writes begin together, so that they all precede this node's report. */
+  async #publish(): Promise<void> {
+    const published = this.#components.documents.own.collection(instancesCollection);
+    const writes = this.onNodes.all().map(async ({ id: name }) => {
       const followed = this.#file.get(name);
       const edited = this.#edited.get(name) ?? [];
       const instances = followed?.selector && {
@@ -257,26 +268,9 @@ export class Follower {
         rules: followed.rules.map((each) => each.name),
         ...(edited.length > 0 && { edited }),
       };
-      if (instances !== undefined && !isDeepStrictEqual(instances, published.get(name)))
-        await published.put(name, instances);
-      if (problem !== undefined) await statuses.publish(name, { failed: { ...stampOf(record), problem } });
-      else if (instances !== undefined) await statuses.publish(name, { applied: stampOf(record) });
-      else if (statuses.has(this.#components.nodes.self, name)) await statuses.publish(name, {});
-      if (instances === undefined && published.get(name) !== undefined) await published.delete(name);
-    }
-  }
-
-  /** The templates that this node would follow if their signatures were valid. */
-  async #unverified(): Promise<[string, { record: TemplateRecord; problem: string }][]> {
-    const { records } = this.#components;
-    const problem = "Its signature is not valid. Save the template again";
-    const failed: [string, { record: TemplateRecord; problem: string }][] = [];
-    for (const record of records.unverified()) {
-      const spec = specOf(record);
-      const isOwn = spec !== undefined && isListed(inLabelSyntax(spec.labels), this.#ownLabels());
-      if (isOwn && (await records.problemOf(record)) !== undefined)
-        failed.push([record.name, { record, problem }]);
-    }
-    return failed;
+      if (isDeepStrictEqual(instances, published.get(name))) return;
+      await (instances === undefined ? published.delete(name) : published.put(name, instances));
+    });
+    await Promise.all(writes);
   }
 }

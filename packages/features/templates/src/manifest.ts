@@ -4,13 +4,6 @@ export const manifest = defineManifest({
   name: "templates",
   resources: { "node-templates": writableByOperators },
   stateFiles: {
-    templates: {
-      name: "node-templates.json",
-      backup: { part: "node-templates" },
-      // A save that the mesh document refuses must not take effect from memory.
-      whenFull: "refuse",
-      ifLost: "the node templates are read from the mesh's shared data again",
-    },
     /** What each template has made on this node. */
     instances: {
       name: "template-instances.json",

@@ -1,6 +1,7 @@
 // What templates need from other features. `peer/src/wiring/home.ts` connects it.
 import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
 import type { FeatureContext } from "@pi-controller/feature";
+import type { ResourceContext } from "@pi-controller/feature/resources";
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { Labels, NodeId } from "@pi-controller/schema";
@@ -8,21 +9,7 @@ import type { Entry } from "./contract/index.ts";
 import type { manifest } from "./manifest.ts";
 import type { NodeLabels } from "./targets.ts";
 
-export type TemplatesContext = Pick<
-  FeatureContext<typeof manifest>,
-  | "calls"
-  | "clock"
-  | "documents"
-  | "evidence"
-  | "logger"
-  | "membership"
-  | "nodes"
-  | "now"
-  | "random"
-  | "signatures"
-  | "state"
-  | "trust"
->;
+export type TemplatesContext = ResourceContext & Pick<FeatureContext<typeof manifest>, "evidence" | "state">;
 
 /** The user who has signed a template. Nodes act with that user's rights. */
 export interface Author {

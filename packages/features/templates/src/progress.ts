@@ -1,16 +1,26 @@
-// The state of a template on each node, and what is wrong with it.
-import type { NodeStatuses } from "@pi-controller/feature/node-status";
+// The state of a template on each node, as users read it.
+import type { NodeStatus } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { NodeId } from "@pi-controller/schema";
-import { inLabelSyntax, labelText, type Template, type TemplateNode } from "./contract/index.ts";
-import type { LabelsPort, TemplatesContext } from "./ports.ts";
-import { instancesCollection, type TemplateRecord } from "./records.ts";
-import { isExcluded, isListed, isVouchedFor, type LabelChange } from "./targets.ts";
-import { specOf, stampOf } from "./template.ts";
+import {
+  inLabelSyntax,
+  labelText,
+  type Template,
+  type TemplateNode,
+  type TemplateSpec,
+} from "./contract/index.ts";
+import type { TemplatesComponents } from "./ports.ts";
+import { instancesAt } from "./records.ts";
+import { isListed, type LabelChange } from "./targets.ts";
 
-export interface ProgressComponents extends Pick<TemplatesContext, "documents" | "membership" | "nodes"> {
-  readonly labels: Pick<LabelsPort, "labelsOf">;
-  readonly statuses: NodeStatuses;
+interface Subject {
+  readonly name: string;
+  /** Undefined after a deletion. */
+  readonly spec: TemplateSpec | undefined;
+  /** A node that has nothing to do counts as having applied it. */
+  readonly statusAt: (node: NodeId) => NodeStatus;
+  /** The labels that are signed with it. They count even if they are not stored, as in a dry run. */
+  readonly confirmed: readonly LabelChange[];
 }
 
 const MAX_NAMED_NODES = 5;
@@ -19,17 +29,14 @@ const UNSIGNED = {
   problem: "No user has signed the last change of its labels. Check them, and save the template again",
 } as const;
 
-/** @param confirmed the labels that are signed with it. They count even if they are not stored, as in a dry run */
 export function viewOf(
-  components: ProgressComponents,
-  record: TemplateRecord,
-  confirmed: readonly LabelChange[] = [],
+  { documents, labels, nodes }: Pick<TemplatesComponents, "documents" | "labels" | "nodes">,
+  { confirmed, name, spec, statusAt }: Subject,
 ): Template {
-  const { documents, nodes } = components;
-  const { content, name } = record;
   const entries = nodes.all().flatMap((node): TemplateNode[] => {
-    const instances = documents.node(node).collection(instancesCollection).get(name);
-    const state = stateAt(components, record, node, instances !== undefined);
+    const instances = instancesAt(documents, node, name);
+    const hasLabels = spec !== undefined && isListed(inLabelSyntax(spec.labels), labels.labelsOf(node));
+    const state = stateOf(statusAt(node), { hasLabels, isFollowing: instances !== undefined });
     if (state === undefined) return [];
     const confirms = confirmed
       .filter((each) => each.node === node)
@@ -42,47 +49,35 @@ export function viewOf(
     return [view.state === "applied" && view.edited !== undefined ? { ...view, state: "edited" } : view];
   });
   return {
-    ...(specOf(record) ?? { name, labels: {}, devices: [], rules: [] }),
-    ...(content === null && { isDeleted: true }),
+    ...(spec ?? { name, labels: {}, devices: [], rules: [] }),
     nodes: entries.sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true })),
   };
 }
 
 /** @returns undefined for a node that has nothing to do with the template */
-function stateAt(
-  { labels, statuses }: ProgressComponents,
-  record: TemplateRecord,
-  node: NodeId,
-  isFollowing: boolean,
+function stateOf(
+  status: NodeStatus,
+  { hasLabels, isFollowing }: { readonly hasLabels: boolean; readonly isFollowing: boolean },
 ): Pick<TemplateNode, "problem" | "state"> | undefined {
-  const spec = specOf(record);
-  const status = statuses.of(node, record.name, stampOf(record));
-  if (spec === undefined) return isFollowing ? status : undefined;
-  const selector = inLabelSyntax(spec.labels);
-  const own = labels.labelsOf(node);
-  if (!isListed(selector, own)) {
-    if (!isFollowing) return undefined;
-    if (status.state !== "applied") return status;
-    return isExcluded(selector, own) ? { state: "pending" } : UNSIGNED;
-  }
-  // Only the node knows the labels on its card.
-  const mayFollow = isFollowing ? !isExcluded(selector, own) : isVouchedFor(selector, own);
-  return mayFollow || status.state === "failed" ? status : UNSIGNED;
+  if (status.state !== "applied") return status;
+  // A node that is up to date differs from the roster only if it has ignored a change of its labels.
+  if (hasLabels !== isFollowing) return UNSIGNED;
+  return isFollowing ? status : undefined;
 }
 
-/** One for the whole template, because a wrong entry fails on all its nodes. */
-export function problemsOf({ name, nodes }: Template): Problem[] {
-  const faulty = nodes.filter(({ problem }) => problem !== undefined);
-  if (faulty.length === 0) return [];
-  const named = faulty.slice(0, MAX_NAMED_NODES).map((node) => `${node.name}: ${node.problem}.`);
-  const others = faulty.length - named.length;
+/** One for the whole template, because one save confirms the labels of all its nodes. */
+export function labelProblemsOf({ name, nodes }: Template): Problem[] {
+  const unsigned = nodes.filter(({ state }) => state === "unsigned").map((node) => node.name);
+  if (unsigned.length === 0) return [];
+  const others = unsigned.length - MAX_NAMED_NODES;
+  const named = [...unsigned.slice(0, MAX_NAMED_NODES), ...(others > 0 ? [`and ${others} more`] : [])];
   return [
     {
-      key: `template ${name}`,
+      key: `node template labels ${name}`,
       severity: "warning",
-      title: `Some nodes cannot apply the template ${name}`,
-      text: [...named, ...(others > 0 ? [`There are ${others} more.`] : [])].join(" "),
-      remedy: "Correct the template, or remove the cause on those nodes. They try again by themselves.",
+      title: `The template ${name} ignores the labels of some nodes`,
+      text: `No user has signed the last change of the labels of ${named.join(", ")}.`,
+      remedy: "Check those labels, and save the template again.",
       page: "templates",
       manual: "guides/templates",
       right: { verb: "get", resource: "node-templates", name },

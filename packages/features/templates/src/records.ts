@@ -1,26 +1,8 @@
 import { defineCollection } from "@pi-controller/document";
-import { lineageField } from "@pi-controller/feature/lineage";
-import { dnsLabelSchema } from "@pi-controller/schema";
+import { dnsLabelSchema, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { MAX_TEMPLATE_ENTRIES } from "./contract/index.ts";
-
-export const MAX_CONTENT_LENGTH = 32 * 1024;
-
-const signed = { version: z.int().min(1), signature: z.string().max(8_192), ...lineageField };
-
-export const templateRecordSchema = z.object({
-  name: dnsLabelSchema,
-  /** JSON text, so that a node can verify fields that it does not know. Null after a deletion. */
-  content: z.string().max(MAX_CONTENT_LENGTH).nullable(),
-  ...signed,
-});
-export type TemplateRecord = z.infer<typeof templateRecordSchema>;
-
-export const templatesCollection = defineCollection({
-  name: "node-templates",
-  backup: { part: "node-templates" },
-  schema: templateRecordSchema,
-});
+import type { TemplatesContext } from "./ports.ts";
 
 /** An edit that has failed halfway leaves both the old and the new entries. */
 const names = z.array(dnsLabelSchema).max(2 * MAX_TEMPLATE_ENTRIES);
@@ -31,6 +13,11 @@ export const instancesCollection = defineCollection({
   backup: { omitted: "derived" },
   schema: z.object({ devices: names, rules: names, edited: names.optional() }),
 });
+
+/** @returns undefined unless the node has published that it follows the template */
+export function instancesAt(documents: TemplatesContext["documents"], node: NodeId, template: string) {
+  return documents.node(node).collection(instancesCollection).get(template);
+}
 
 /** What a node remembers of a device or rule that it has made from a template. */
 export const madeInstanceSchema = z.object({

@@ -1,9 +1,12 @@
-import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
+import { canonicalJson } from "@pi-controller/document";
+import { applyAll, restoreRequest } from "@pi-controller/feature/testing";
+import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import {
   deleteTemplate,
   getTemplate,
   listTemplates,
+  nodeTemplates,
   setTemplate,
   type TemplateSpec,
 } from "./contract/index.ts";
@@ -13,19 +16,24 @@ const name = "bench";
 const labels = { room: "lab" };
 const SETTLE_MS = 60_000;
 
-describeResourceContract("a node template", async () => {
-  const { mesh } = await startLab();
+const specWith = (row: string): TemplateSpec => ({ name, labels: { row }, devices: [], rules: [] });
+
+describeKind(nodeTemplates, async () => ({
+  mesh: (await startLab()).mesh,
+  specs: [specWith("1"), specWith("2"), specWith("3")],
+}));
+
+describeFormer(nodeTemplates, async () => {
+  const spec = specWith("1");
+  const record = { name, version: 7, content: JSON.stringify(spec) };
   return {
-    mesh,
-    save: (at, variant) =>
-      variant === undefined
-        ? mesh.call(deleteTemplate, { name }, { at })
-        : mesh.call(setTemplate, { name, labels: { row: `${variant}` } }, { at }),
-    async read(at) {
-      const [template] = (await mesh.call(listTemplates, {}, { at })).items;
-      return template && (Number(template.labels["row"]) as Variant);
-    },
-    conflicts: async (at) => (await mesh.peer(at).features.templates.conflicts?.()) ?? [],
+    mesh: (await startLab()).mesh,
+    key: name,
+    record,
+    signed: canonicalJson({ kind: "node template", ...record }),
+    forged: { content: JSON.stringify(specWith("2")) },
+    spec,
+    backup: [spec],
   };
 });
 
@@ -47,8 +55,58 @@ async function startWith(entries: Partial<TemplateSpec> = { devices: [{ name: "l
     await mesh.clock.advance(SETTLE_MS);
   };
   await save();
-  return { bench, label, mesh, save, states };
+  return { bench, label, mesh, save, sign, states };
 }
+
+type Mesh = Awaited<ReturnType<typeof startLab>>["mesh"];
+
+/** What the restore of a backup with this template would do. */
+async function differencesOf(mesh: Mesh, spec: TemplateSpec) {
+  const { dispatcher, features } = mesh.peer("a");
+  const request = restoreRequest({ calls: dispatcher, context: mesh.caller() });
+  const saved = { resources: [spec], nodeNames: {} };
+  return (await features.templates.backupParts?.[0]?.compare?.(saved, request))?.differences ?? [];
+}
+
+async function problemsAt(mesh: Mesh, node: string): Promise<string[]> {
+  await mesh.clock.advance(SETTLE_MS);
+  const problems = (await mesh.peer(node).features.templates.problems?.onRequest?.()) ?? [];
+  return problems.map(({ text, title }) => `${title}. ${text}`);
+}
+
+describe("a template's problems", () => {
+  it("name a node that fails, until it has applied the template", async () => {
+    const { bench, mesh, save } = await startWith({});
+    bench("b").refused.add("b-led");
+    await save({ devices: [{ name: "led" }] });
+    expect(await problemsAt(mesh, "a")).toEqual([
+      expect.stringContaining("failed on b: b-led: Its pin is taken"),
+    ]);
+    bench("b").refused.clear();
+    await mesh.restart("b");
+    expect(await problemsAt(mesh, "a")).toEqual([]);
+  });
+
+  it.each([
+    ["loses its label", "lab", null],
+    ["gets its label back", null, "lab"],
+  ])("name a node that %s while it is off", async (_, before, after) => {
+    const { mesh, sign, states } = await startWith();
+    const { id } = mesh.node("b");
+    sign(id, { room: before });
+    await mesh.clock.advance(SETTLE_MS);
+    await mesh.stop("b");
+    sign(id, { room: after });
+    expect(await states()).toEqual(["b pending"]);
+    expect(await problemsAt(mesh, "a")).toEqual([expect.stringContaining("pending on b")]);
+  });
+
+  it("name a node whose label nobody has signed", async () => {
+    const { mesh } = await startWith();
+    await mesh.describe("c", { labels });
+    expect(await problemsAt(mesh, "a")).toEqual([expect.stringContaining("the labels of c")]);
+  });
+});
 
 describe("a template's labels", () => {
   it("gives its devices only to the nodes that have them", async () => {
@@ -84,6 +142,15 @@ describe("a template's labels", () => {
     await mesh.describe("c", { labels });
     expect((await save()).nodes.map(({ confirms }) => confirms)).toEqual([undefined, ["room=lab"]]);
     expect(await states()).toEqual(["b applied", "c applied"]);
+  });
+
+  it("confirms the labels of its nodes when it is restored from a backup", async () => {
+    const { bench, mesh } = await startLab();
+    await mesh.run(
+      applyAll(await differencesOf(mesh, { name, labels, devices: [{ name: "led" }], rules: [] })),
+    );
+    await mesh.clock.advance(SETTLE_MS);
+    expect(bench("b").steps).toEqual(["save b-led"]);
   });
 
   it("shows in a dry run which labels it would confirm, and changes nothing", async () => {
@@ -136,8 +203,7 @@ describe("taking entries out of a template", () => {
 
   it("is not done by the restore of an older backup", async () => {
     const { mesh } = await startWith(entries);
-    const [part] = mesh.peer("a").features.templates.backupParts ?? [];
-    expect((await part?.compare?.([fewer] as never, {} as never))?.differences).toMatchObject([
+    expect(await differencesOf(mesh, fewer)).toMatchObject([
       { problem: expect.stringContaining("device led, rule fan") },
     ]);
   });
@@ -207,6 +273,14 @@ describe("applying a template", () => {
     bench("b").refused.add("b-hotter");
     await save({ devices, rules: [{ name: "hotter", block: ["heater"] }] });
     expect(bench("b").held).toContain("b-hot");
+  });
+
+  it("brings a deleted template's devices back with an undo", async () => {
+    const { bench, mesh, states } = await startWith();
+    await mesh.call(deleteTemplate, { name });
+    await mesh.call(nodeTemplates.procedures.undo, { name });
+    expect(await states()).toEqual(["b applied"]);
+    expect(bench("b").steps).toEqual(["save b-led", "delete b-led", "save b-led"]);
   });
 
   it("leaves the instances of unchanged entries alone", async () => {

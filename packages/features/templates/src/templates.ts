@@ -1,127 +1,68 @@
-import { NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
-import { type StateMap, stateMap } from "@pi-controller/feature/state";
-import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
-import { SerialQueue, type Service, Subscriptions, sleep } from "@pi-controller/runtime";
-import { fieldError, MeshError } from "@pi-controller/schema";
+import { ResourceStore, type Wanted } from "@pi-controller/feature/resources";
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { sleep } from "@pi-controller/runtime";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
-  deleteTemplate,
   droppedEntries,
+  ENTRY_KINDS,
   inLabelSyntax,
-  MAX_TEMPLATES,
+  nodeTemplates,
   selectorText,
-  setTemplate,
+  sequencesOf,
+  type setTemplate,
   type Template,
   type TemplateSpec,
   whyNotRestorable,
 } from "./contract/index.ts";
 import { Follower } from "./follower.ts";
+import { formerTemplates } from "./migrations/index.ts";
 import type { TemplatesComponents } from "./ports.ts";
-import { type ProgressComponents, problemsOf, viewOf } from "./progress.ts";
-import {
-  instancesCollection,
-  MAX_CONTENT_LENGTH,
-  type TemplateRecord,
-  templateRecordSchema,
-  templatesCollection,
-} from "./records.ts";
+import { labelProblemsOf, viewOf } from "./progress.ts";
+import { instancesAt } from "./records.ts";
 import { type LabelChange, labelsToSign } from "./targets.ts";
-import { digestOf, sequencesOf, specOf } from "./template.ts";
 
-export const templatesFormat = stateMap(templateRecordSchema);
+const MAX_CONTENT_LENGTH = 32 * 1024;
 
 /** How long a change waits for the nodes that are up, before it answers that they are pending. */
 const APPLIED_WITHIN_MS = 5_000;
 const POLL_MS = 100;
 
-/** The mesh's node templates. It is loaded once there is one. See the README. */
-export class Templates implements Service {
-  readonly name = "node templates";
-  readonly records: VersionedCollection<TemplateRecord>;
-  readonly #components: TemplatesComponents & ProgressComponents;
-  readonly #file: StateMap<TemplateRecord>;
-  readonly #follower: Follower;
-  readonly #writes = new SerialQueue();
-  readonly #subscriptions = new Subscriptions();
+/** The mesh's node templates. Labels choose a template's nodes, so none of those can refuse a save or hold it up. */
+export class Templates {
+  readonly store: ResourceStore<TemplateSpec, unknown>;
+  readonly follower: Follower;
+  readonly #components: TemplatesComponents;
 
   constructor(components: TemplatesComponents) {
-    const { calls, state } = components;
-    const follow = (): void => this.#follower.trigger();
-    this.#file = state.open("templates", templatesFormat);
-    const statuses = new NodeStatuses(components, templatesCollection);
-    this.#components = { ...components, statuses };
-    this.records = new VersionedCollection(components, {
-      kind: "node-template",
-      collection: templatesCollection,
-      copy: ownCopyIn(this.#file),
-      digestOf,
-      keyOf: ({ name }) => name,
-      rightsOf: ({ content, name }) => [
-        { verb: content === null ? "delete" : "update", resource: "node-templates", name },
-      ],
-      describe: (record) =>
-        record.content === null
-          ? `Deletion of the node template ${record.name}`
-          : `Node template ${record.name} for ${selectorText(specOf(record)?.labels ?? {})}`,
-      isDeletion: ({ content }) => content === null,
-      removerOf:
-        ({ name }) =>
-        (call) =>
-          calls.call(deleteTemplate, { name }, call),
-      conflicts: {
-        contentOf: (record) => specOf(record) ?? {},
-        pageOf: () => "templates",
-        restorerOf(lost, current) {
-          const spec = specOf(lost);
-          if (spec === undefined) return undefined;
-          return whyNotRestorable(spec, specOf(current)) ?? ((call) => calls.call(setTemplate, spec, call));
-        },
+    this.#components = components;
+    this.store = new ResourceStore<TemplateSpec, unknown>(components, nodeTemplates, {
+      check: (spec, _before, call) => this.#checked(spec, call),
+      checkDeletion(spec, { requester }) {
+        for (const [kind] of ENTRY_KINDS)
+          if (spec[kind].length > 0) demand(requester, { verb: "delete", resource: kind });
       },
-      onReconciled: async () => follow(),
+      describe: ({ labels, name }) => `Node template ${name} for ${selectorText(labels)}`,
+      restorable: (spec, backup) =>
+        backup?.suspects?.includes(spec.name) === true
+          ? "Its signature had lapsed. Review it, and save it again"
+          : (whyNotRestorable(spec, this.store.find(spec.name)?.spec) ?? spec),
+      backup: {
+        stepTitle: "Restore template",
+        signedKind: "node-template",
+        // A restored node gets its labels without a signature.
+        afterRestore: (spec, { context }) => this.#confirm(this.#labelsToConfirm(spec, context), context),
+      },
+      formerly: formerTemplates,
     });
-    this.#follower = new Follower({
-      ...components,
-      accepted: () => this.#file.values(),
-      records: this.records,
-      statuses,
-    });
-  }
-
-  async start(): Promise<void> {
-    await this.#file.load();
-    await this.records.start();
-    const follow = (): void => this.#follower.trigger();
-    this.#subscriptions.add(this.#components.observeNode(follow), this.#components.labels.observe(follow));
-  }
-
-  async stop(): Promise<void> {
-    this.#subscriptions.end();
-    await this.#follower.stop();
-    await this.records.stop();
-  }
-
-  /** See `Follower.prepare`. */
-  async prepare(): Promise<void> {
-    await this.records.adopt();
-    await this.#follower.prepare();
-  }
-
-  /** See `Follower.catchUp`. */
-  async catchUp(device: string): Promise<void> {
-    await this.records.adopt();
-    await this.#follower.catchUp(device);
-  }
-
-  specs(): TemplateSpec[] {
-    return this.#file.values().flatMap((record) => specOf(record) ?? []);
+    this.follower = new Follower(components, this.store);
   }
 
   list(): Template[] {
-    return this.#file
-      .values()
-      .map((record) => viewOf(this.#components, record))
+    return this.follower.onNodes
+      .all()
+      .map((wanted) => this.#viewOf(wanted))
       .filter(({ isDeleted, nodes }) => isDeleted === undefined || nodes.length > 0)
       .toSorted((one, other) => one.name.localeCompare(other.name, "en"));
   }
@@ -130,12 +71,12 @@ export class Templates implements Service {
   get(name: string, call: CallContext): Template {
     const template = this.list().find((each) => each.name === name);
     if (template === undefined) throw new MeshError("NOT_FOUND", `Node template ${name} not found`);
-    call.tell?.({ revision: this.records.revisionOf(name) });
+    call.tell?.({ revision: this.store.revisionOf(name) });
     return template;
   }
 
   problems(): Problem[] {
-    return this.list().flatMap(problemsOf);
+    return [...this.follower.onNodes.problems(), ...this.list().flatMap(labelProblemsOf)];
   }
 
   /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED, FAILED_PRECONDITION, RESOURCE_EXHAUSTED */
@@ -144,52 +85,31 @@ export class Templates implements Service {
     call: CallContext,
   ): Promise<Template> {
     const { name } = request;
-    if (prune !== true) this.#refuseDeletions(request, call);
-    const content = JSON.stringify(await this.#checked(request, call));
-    if (content.length > MAX_CONTENT_LENGTH)
-      throw new MeshError(
-        "RESOURCE_EXHAUSTED",
-        `A template can have at most ${MAX_CONTENT_LENGTH} characters`,
-      );
-    const [record, confirmed] = await this.#writes.run(async () => {
-      if (this.specs().filter((each) => each.name !== name).length >= MAX_TEMPLATES)
-        throw new MeshError("RESOURCE_EXHAUSTED", `A mesh can have at most ${MAX_TEMPLATES} node templates`);
-      const changes = this.#unsignedLabels(request);
-      for (const { node } of changes)
-        demand(call.requester, { verb: "update", resource: "nodes", name: node });
-      const signed = await this.#sign({ name, content }, call);
-      return [dryRun ? signed : await this.#store(signed, changes, call), changes] as const;
-    });
-    return dryRun ? viewOf(this.#components, record, confirmed) : this.#onceApplied(record, call, confirmed);
+    const update = (before: TemplateSpec | undefined): TemplateSpec => {
+      if (prune !== true) refuseDeletions(before, request);
+      return request;
+    };
+    // No label is confirmed for a template that would be refused, or that the caller cannot sign.
+    const { spec = request } = await this.store.check(name, update, call);
+    await this.store.prepare(spec, call);
+    const confirmed = this.#labelsToConfirm(spec, call);
+    if (dryRun) return this.#preview(spec, confirmed);
+    // The labels come first, or a node would stop its outputs until they have arrived.
+    await this.#confirm(confirmed, call);
+    await this.store.edit(name, update, call, { isRenewed: true });
+    return this.#onceApplied(name, call, confirmed);
   }
 
   /** Repeating it lets a user with more rights finish a deletion that has failed. @throws MeshError NOT_FOUND, PERMISSION_DENIED */
   async delete(name: string, call: CallContext): Promise<Template> {
-    const { devices, rules } = this.get(name, call);
-    if (devices.length > 0) demand(call.requester, { verb: "delete", resource: "devices" });
-    if (rules.length > 0) demand(call.requester, { verb: "delete", resource: "rules" });
-    return this.#onceApplied(
-      await this.#writes.run(async () =>
-        this.#store(await this.#sign({ name, content: null }, call), [], call),
-      ),
-      call,
-    );
-  }
-
-  #refuseDeletions(request: TemplateSpec, call: CallContext): void {
-    const { name } = request;
-    const before = this.specs().find((each) => each.name === name);
-    const dropped = droppedEntries(before, request).join(", ");
-    if (dropped === "") return;
-    // An outdated form lacks the entries that others have added. Its user needs to hear of their edit instead.
-    this.records.requireRevision(name, `The node template ${name}`, call);
-    const message = `nodes would delete its ${dropped}. Include every entry, or confirm with prune`;
-    throw fieldError("Template not saved", "prune", message);
+    this.get(name, call);
+    await this.store.edit(name, () => undefined, call, { isRenewed: true });
+    return this.#onceApplied(name, call);
   }
 
   async #checked(request: TemplateSpec, { requester }: CallContext): Promise<TemplateSpec> {
     const { devices, rules } = this.#components;
-    for (const kind of ["devices", "rules"] as const) {
+    for (const [kind] of ENTRY_KINDS) {
       const names = request[kind].map(({ name }) => name);
       const index = names.findIndex((name, at) => names.indexOf(name) !== at);
       if (index !== -1)
@@ -201,61 +121,60 @@ export class Templates implements Service {
       sequencesOf(request),
       requester,
     );
-    return {
+    const spec = {
       ...request,
       devices: entries,
       rules: await (await rules()).check(request.rules, infos, requester),
     };
+    if (JSON.stringify(spec).length <= MAX_CONTENT_LENGTH) return spec;
+    throw new MeshError("RESOURCE_EXHAUSTED", `A template can have at most ${MAX_CONTENT_LENGTH} characters`);
   }
 
-  /** Whoever saves a template confirms the nodes that the roster lists for it, as for an app. */
-  #unsignedLabels({ labels, name }: TemplateSpec): LabelChange[] {
-    const { documents, nodes } = this.#components;
-    const selector = inLabelSyntax(labels);
+  /** Whoever saves a template confirms the nodes that the roster lists for it, as for an app. @throws MeshError PERMISSION_DENIED */
+  #labelsToConfirm(spec: TemplateSpec, { requester }: CallContext): LabelChange[] {
+    const { documents, labels, nodes } = this.#components;
+    const selector = inLabelSyntax(spec.labels);
     return nodes.all().flatMap((node) => {
-      const isFollowing = documents.node(node).collection(instancesCollection).get(name) !== undefined;
-      return labelsToSign(selector, this.#components.labels.labelsOf(node), isFollowing).map(
-        ([key, value]) => ({
-          node,
-          key,
-          value,
-        }),
-      );
+      const isFollowing = instancesAt(documents, node, spec.name) !== undefined;
+      const unsigned = labelsToSign(selector, labels.labelsOf(node), isFollowing);
+      if (unsigned.length > 0) demand(requester, { verb: "update", resource: "nodes", name: node });
+      return unsigned.map(([key, value]) => ({ node, key, value }));
     });
   }
 
-  #sign(draft: Pick<TemplateRecord, "content" | "name">, call: CallContext): Promise<TemplateRecord> {
-    const { name } = draft;
-    this.records.requireRevision(name, `The node template ${name}`, call);
-    return this.records.sign({ ...draft, version: this.records.newVersion(name) }, call);
-  }
-
-  async #store(
-    record: TemplateRecord,
-    confirmed: readonly LabelChange[],
-    call: CallContext,
-  ): Promise<TemplateRecord> {
-    endDryRun(call);
-    call.beginChange?.();
+  async #confirm(confirmed: readonly LabelChange[], call: CallContext): Promise<void> {
     for (const [node, changes] of Map.groupBy(confirmed, (change) => change.node)) {
       const labels = Object.fromEntries(changes.map(({ key, value }) => [key, value]));
       await this.#components.labels.confirm(node, { labels }, call);
     }
-    await this.records.keep(record);
-    await this.records.publish(record.name);
-    return record;
+  }
+
+  #viewOf(wanted: Wanted<TemplateSpec>, confirmed: readonly LabelChange[] = []): Template {
+    const statusAt = (node: NodeId) => this.follower.onNodes.statusAt(node, wanted);
+    const view = viewOf(this.#components, { name: wanted.id, spec: wanted.spec, statusAt, confirmed });
+    return wanted.edit.content === null ? { ...view, isDeleted: true } : view;
+  }
+
+  /** Every node that has it, or would get it, is pending. */
+  #preview(spec: TemplateSpec, confirmed: readonly LabelChange[]): Template {
+    const { name } = spec;
+    const targets = this.follower.nodesOf(spec);
+    const isConcerned = (node: NodeId) =>
+      targets.includes(node) || instancesAt(this.#components.documents, node, name) !== undefined;
+    const statusAt = (node: NodeId) => ({ state: isConcerned(node) ? "pending" : "applied" }) as const;
+    return viewOf(this.#components, { name, spec, statusAt, confirmed });
   }
 
   async #onceApplied(
-    record: TemplateRecord,
+    name: string,
     call: CallContext,
     confirmed: readonly LabelChange[] = [],
   ): Promise<Template> {
     const { clock, nodes } = this.#components;
     const deadlineMs = clock.monotonic() + Math.min(APPLIED_WITHIN_MS, call.timeoutMs / 2);
-    call.tell?.({ revision: this.records.revisionWith(record) });
+    const wanted = this.follower.onNodes.wanted(name) as Wanted<TemplateSpec>;
     for (;;) {
-      const view = viewOf(this.#components, record, confirmed);
+      const view = this.#viewOf(wanted, confirmed);
       const isAwaited = view.nodes.some(({ node, state }) => state === "pending" && nodes.isAlive(node));
       if (!isAwaited || clock.monotonic() >= deadlineMs) {
         call.tell?.({ isPending: view.nodes.some(({ state }) => state === "pending") });
@@ -264,4 +183,12 @@ export class Templates implements Service {
       await sleep(clock, POLL_MS);
     }
   }
+}
+
+/** @throws MeshError INVALID_ARGUMENT naming `prune` */
+function refuseDeletions(before: TemplateSpec | undefined, after: TemplateSpec): void {
+  const dropped = droppedEntries(before, after).join(", ");
+  if (dropped === "") return;
+  const message = `nodes would delete its ${dropped}. Include every entry, or confirm with prune`;
+  throw fieldError("Template not saved", "prune", message);
 }

@@ -1,4 +1,5 @@
 import { procedure } from "@pi-controller/procedures/contract";
+import { defineResource } from "@pi-controller/procedures/resource";
 import {
   dnsLabelSchema,
   type Labels,
@@ -74,6 +75,16 @@ export const templateSchema = z.object({
 });
 export type Template = z.infer<typeof templateSchema>;
 
+/** Its other procedures are written by hand, because their answers have the state of each node. */
+export const nodeTemplates = defineResource({
+  kind: "node-templates",
+  noun: "node template",
+  spec: templateSpecSchema,
+  limit: MAX_TEMPLATES,
+  page: "templates",
+  verbs: ["history", "undo"],
+});
+
 export const listTemplates = procedure({
   name: "node-templates.list",
   summary: "List the node templates",
@@ -122,6 +133,11 @@ export const deleteTemplate = procedure({
   errors: ["NOT_FOUND"],
   http: { method: "DELETE", path: `${path}/{name}`, mayBePending: true },
 });
+
+/** Each of these rules is a device too, to which the other rules refer by its name. */
+export function sequencesOf({ rules }: Entries): string[] {
+  return rules.filter((rule) => rule["kind"] === "sequence").map(({ name }) => name);
+}
 
 /** The entries whose instances nodes delete if `after` replaces `before`, such as `device led`. */
 export function droppedEntries(before: Entries | undefined, after: Entries | undefined): string[] {

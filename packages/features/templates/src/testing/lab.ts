@@ -1,5 +1,4 @@
 // Templates on a test mesh. The real devices and rules are in `test/integration/templates.test.ts`.
-import "../templates.ts";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { Emitter } from "@pi-controller/runtime";
 import { defineManifest, MeshError, writableByOperators } from "@pi-controller/schema";

@@ -75,6 +75,7 @@ export class Progress<Spec extends object> {
     const hasEarlier = this.reports.has(node, id) && this.behaviour.heldAt(node, id) !== undefined;
     if (!this.concerns(node, wanted, hasEarlier)) return APPLIED;
     const status = this.reports.of(node, id, stamp);
+    if (status.state === "applied" && this.#isMisplaced(node, wanted)) return { state: "pending" };
     return status.state === "pending" && this.behaviour.isSettledAt?.(node, wanted) ? APPLIED : status;
   }
 
@@ -90,6 +91,13 @@ export class Progress<Spec extends object> {
       );
     };
     await Promise.all(nodes.map(awaitOne));
+  }
+
+  /** Without the file `applied`, `nodesOf` may change without an edit, which a report cannot show. */
+  #isMisplaced(node: NodeId, { id, spec }: Wanted<Spec>): boolean {
+    const { behaviour } = this;
+    if (behaviour.applied !== undefined) return false;
+    return this.targetsOf(spec).includes(node) !== (behaviour.heldAt(node, id) !== undefined);
   }
 
   verbOf(spec: Spec | undefined): Verb {

@@ -40,7 +40,8 @@ export const SPECS: Readonly<Record<string, z.ZodType>> = {
   devices: deviceSettingsSchema,
   "node-templates": templateSpecSchema,
   roles: z.object({ rules: z.array(ruleSchema) }),
-  rules: ruleRequestSchema,
+  // A conflict has the rule itself, and a history the stored record around it.
+  rules: ruleRequestSchema.extend({ rule: z.object({ body: ruleRequestSchema }) }),
   views: viewSpecSchema,
 };
 

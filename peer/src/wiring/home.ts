@@ -3,15 +3,16 @@
 import { lastingRulesOf } from "@pi-controller/access";
 import { type AlertsPorts, alertsFeature } from "@pi-controller/alerts";
 import { manifests } from "@pi-controller/catalog/manifests";
-import { actorName } from "@pi-controller/device-model";
+import { actorName, type DeviceNames } from "@pi-controller/device-model";
 import {
   type DeviceNamesFeature,
+  type DevicesFeature,
   type DevicesPorts,
   deviceNamesFeature,
   devicesFeature,
 } from "@pi-controller/devices";
 import { describeActor, formatValue } from "@pi-controller/devices/contract";
-import type { Feature } from "@pi-controller/feature";
+import { type Feature, type FeatureContext } from "@pi-controller/feature";
 import { historyFeature } from "@pi-controller/history";
 import { type BootLevelsFeature, bootLevelsFeature } from "@pi-controller/machine";
 import { type MqttFeature, mqttFeature } from "@pi-controller/mqtt";
@@ -66,6 +67,8 @@ export interface HomeFeatures {
   readonly views: ViewsFeature;
 }
 
+type DevicesContext = FeatureContext<typeof manifests.devices>;
+
 export function createHomeFeatures(
   member: Member,
   context: ContextFactory,
@@ -81,16 +84,9 @@ export function createHomeFeatures(
     if (kind === "devices") await views.forgetDevice(name);
   };
   const devicesContext = context(manifests.devices);
-  const deviceNames: DeviceNamesFeature = deviceNamesFeature(devicesContext, {
-    refusalOfName: (id, name) => devices.refusalOfName(id, name),
-  });
-  const { names } = deviceNames;
-  const references: DeviceReferences = new DeviceReferences(
-    names,
-    (id) => devices.directory.get(id) !== undefined,
-  );
-  const devices = devicesFeature(devicesContext, {
-    deviceNames: names,
+  const deviceNames = createDeviceNames(devicesContext, () => devices);
+  const devices: DevicesFeature = devicesFeature(devicesContext, {
+    deviceNames: deviceNames.names,
     pins,
     editBootLevels: (edit) => bootLevels.edit(edit),
     broker: (use) => mqtt.broker(use),
@@ -112,16 +108,7 @@ export function createHomeFeatures(
     },
     renameIn: nameReferences(member, views),
     endGrants: (name) => endGrantsOf("devices", name),
-    batches: {
-      auditedCalls: references.translateCalls(member.gateway.callsFor("batch")),
-      createRule,
-      updateRule,
-    },
-    reportUrls: {
-      signer: devicesContext.signer,
-      apiUrls: () => member.expectedApiUrls(),
-      isActiveUser: (id) => isActiveUser(member, id) || isRetired(member, id),
-    },
+    ...requestPorts(member, devicesContext, deviceNames.references),
   });
   const bootLevels: BootLevelsFeature = bootLevelsFeature(context(manifests.machine), {
     ...devices.bootLevels,
@@ -131,10 +118,7 @@ export function createHomeFeatures(
     devices: devices.directory,
     correctMeter: devices.correctMeter,
     formerPlaces: devices.formerPlaces,
-    wording: {
-      describeActor: (actor) => describeActor({ ...actor, name: actorName(actor, names) }),
-      formatValue,
-    },
+    wording: wordingOf(deviceNames.names),
   });
   const alerts = alertsFeature(context(manifests.alerts), {
     devices: devices.directory,
@@ -167,7 +151,7 @@ export function createHomeFeatures(
   });
   return {
     sensors,
-    deviceNames: { ...deviceNames, references },
+    deviceNames,
     devices,
     bootLevels,
     history,
@@ -180,6 +164,41 @@ export function createHomeFeatures(
     mqtt,
     templates,
     views,
+  };
+}
+
+function createDeviceNames(
+  context: DevicesContext,
+  devices: () => DevicesFeature,
+): HomeFeatures["deviceNames"] {
+  const feature = deviceNamesFeature(context, {
+    refusalOfName: (id, name) => devices().refusalOfName(id, name),
+  });
+  const exists = (id: string) => devices().directory.get(id) !== undefined;
+  return { ...feature, references: new DeviceReferences(feature.names, exists) };
+}
+
+/** For the requests that devices check themselves: batches, and reports without a login. */
+function requestPorts(
+  member: Member,
+  { signer }: DevicesContext,
+  references: DeviceReferences,
+): Pick<DevicesPorts, "batches" | "reportUrls"> {
+  const auditedCalls = references.translateCalls(member.gateway.callsFor("batch"));
+  return {
+    batches: { auditedCalls, createRule, updateRule },
+    reportUrls: {
+      signer,
+      apiUrls: () => member.expectedApiUrls(),
+      isActiveUser: (id) => isActiveUser(member, id) || isRetired(member, id),
+    },
+  };
+}
+
+function wordingOf(names: DeviceNames): Parameters<typeof historyFeature>[1]["wording"] {
+  return {
+    describeActor: (actor) => describeActor({ ...actor, name: actorName(actor, names) }),
+    formatValue,
   };
 }
 

@@ -106,6 +106,7 @@ it("no answer has the old name of a renamed device, except on MQTT and in past o
       ...[
         "rules",
         "rules/dry-run/explanation",
+        "rules/dry-run/history",
         "views",
         "views/hall/history",
         "file-items/views",

@@ -118,7 +118,8 @@ function sectionOf(kind: ResourceKind): Section<DeclaredItem> {
     write: ({ fields }, nodeNames) => mapNodes?.(fields, (id) => nodeNames.get(id) ?? id) ?? fields,
     satisfies: (stored, wanted) => isDeepStrictEqual(stored.fields, wanted.fields),
     details: (item, before, env) => [
-      ...(before === undefined ? [] : changesBetween(before.fields, item.fields)),
+      // A setting has no name that would tell what it is set to.
+      ...(before !== undefined || key.length === 0 ? changesBetween(before?.fields ?? {}, item.fields) : []),
       ...(secret !== undefined && env[variableOf(item)] ? [`${secret}: from ${variableOf(item)}`] : []),
       ...(item.losesSecret === true ? [`${secret}: removed`] : []),
     ],

@@ -6,6 +6,11 @@ describe("time zones in a home file", () => {
 rules: [{ name: wake, node: pi-a, when: { type: time, at: "07:00" }, actions: [{ type: job, job: morning }] }]
 `;
 
+  it("shows the zone in the plan that sets it for the first time", async () => {
+    const { apply } = createMesh();
+    expect(await apply("timeZone: Asia/Tokyo")).toBe("set the time zone\n  timeZone: (none) -> Asia/Tokyo\n");
+  });
+
   it("gives new items the mesh's zone, and names it in the plan", async () => {
     const { apply } = createMesh();
     await apply("time-zone: asia/tokyo");

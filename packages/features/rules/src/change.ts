@@ -1,14 +1,14 @@
 // What an edit of a rule means. Its schema is in `contract/resource.ts`.
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
-import { appliedSchema, type Wanted } from "@pi-controller/feature/resources";
+import { appliedSchema, isUnreadable, type Wanted } from "@pi-controller/feature/resources";
 import { stateMap } from "@pi-controller/feature/state";
 import type { Access, NodeId } from "@pi-controller/schema";
 import { blocksOf, type ChangedRule, type RuleEdit, type RuleSpec } from "./contract/index.ts";
 import type { Submission } from "./messages.ts";
 import { withOnStale } from "./migrations/old-copies.ts";
 import { olderNodesOf } from "./migrations/older-nodes.ts";
-import { type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
+import { type PlacedRule, type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
 
 /** An edit's content, or a deletion. */
 export type Request = Omit<RuleEdit, "action"> & { readonly action: RuleEdit["action"] | "delete" };
@@ -22,6 +22,9 @@ export interface Change extends Request {
   readonly olderNodes: readonly NodeId[] | undefined;
 }
 
+/** What a cancellation goes back to, with one of its nodes. */
+export type EarlierText = Pick<PlacedRule, "followsZone" | "node" | "spec">;
+
 /** A node's `result` is the `fingerprintOf` the rule in its file. */
 export const appliedFormat = stateMap(appliedSchema);
 
@@ -32,9 +35,11 @@ export function requestOf(name: string, spec: RuleEdit | undefined): Request {
 }
 
 /** Rules cannot be renamed, so a rule's id is its name. */
-export function changeOf({ edit, id, spec }: Wanted<RuleEdit>): Change {
+export function changeOf(wanted: Wanted<RuleEdit>): Change {
+  const { edit, id, spec } = wanted;
   return {
-    ...requestOf(id, spec),
+    // An update without a text leaves each node with what it has.
+    ...requestOf(id, isUnreadable(wanted) ? { name: id, action: "update" } : spec),
     replaces: edit.holders ?? {},
     author: edit.changedBy,
     savedAt: edit.changedAt,

@@ -1,5 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
 import {
+  briefly,
   countDown,
   type Delivery,
   type DeliveryOptions,
@@ -185,6 +186,7 @@ export class Editor {
     const mayWaitFor = (node: NodeId) => allowPending || absentNodes.includes(node);
     const delivery = this.#delivery(state, undefined, rest(), { absentNodes, mayWaitFor });
     await delivery.check();
+    if (delivery.absent.size === 0) await this.#requireOneToDelete(state, rest());
     const deleteOne = (node: NodeId) => deleteAt(this.#components, { name, node }, call).then(() => null);
     const isStored = await delivery.store().then(
       () => true,
@@ -199,7 +201,7 @@ export class Editor {
     }
   }
 
-  /** Goes back to what all nodes ran before the pending change. */
+  /** Goes back to what all nodes ran before the pending change, or from a disabling to the pending edit before it. */
   async cancel(name: string, call: CallContext): Promise<void> {
     const state = this.#components.changes.stateOf(name);
     if (state.intended.length + state.waiting.length === 0) throw notFound(name);
@@ -237,10 +239,10 @@ export class Editor {
       endDryRun(call);
       return this.disable(name, call);
     }
-    const text = rule?.followsZone
-      ? ruleInTimeZone(withoutPlacement(spec), undefined)
-      : withoutPlacement(spec);
-    const exists = this.#components.changes.stateOf(name).intended.length > 0;
+    const state = this.#components.changes.stateOf(name);
+    const saved = { ...withoutPlacement(spec), enabled: spec.enabled && !isDisabledWithoutEdit(state) };
+    const text = rule?.followsZone ? ruleInTimeZone(saved, undefined) : saved;
+    const exists = state.intended.length > 0;
     demand(call.requester, rightToMake({ action: exists ? "update" : "create", name }));
     return exists ? this.update(text, options, call) : this.create(text, options, call);
   }
@@ -256,6 +258,19 @@ export class Editor {
       "FAILED_PRECONDITION",
       `The earlier version of ${name} uses ${missing}, which was renamed or deleted. Undo that change of the device, or save the rule as it should be`,
     );
+  }
+
+  /** A stored deletion takes effect sooner or later, so there must be none that all nodes refuse. @throws MeshError as the first node */
+  async #requireOneToDelete({ name, running, waiting }: RuleState, call: CallContext): Promise<void> {
+    // `Delivery.check` has asked a rule's only node, and only an edit replaces a pending change.
+    if (running.length <= 1 || waiting.length > 0) return;
+    const checks = running.map(({ node }) =>
+      this.#components.calls.call(messages.checkDeleteAtNode, { node, name }, briefly(call)),
+    );
+    await Promise.any(checks).catch(({ errors }: AggregateError) => {
+      // A node that is merely slow will apply the deletion.
+      if (!errors.some((error) => hasCode(error, "DEADLINE_EXCEEDED"))) throw errors[0];
+    });
   }
 
   /** Those of a rule's nodes that are down or do not answer. */
@@ -366,13 +381,12 @@ export class Editor {
     call: CallContext,
     options: DeliveryOptions,
   ): Delivery<RuleEdit> {
-    const { name, revision, running, waiting } = state;
-    const hasOwnVersion = waiting.length === 0 && running.length > 0 && verifiedTextOf(state) === undefined;
+    const { name, revision } = state;
     return this.#components.changes.onNodes.delivery(
       name,
-      edit && { ...edit, ...(hasOwnVersion && { replacesOwnVersion: true }) },
+      edit,
       { ...call, ifMatch: [revision], tell: ({ revision: _revision, ...facts }) => call.tell?.(facts) },
-      options,
+      { ...options, parentState: parentStateOf(state) },
     );
   }
 
@@ -437,6 +451,19 @@ export class Editor {
 async function answersOf(delivery: Delivery<RuleEdit>): Promise<Answers> {
   const answers = await delivery.send();
   return new Map(Array.from(answers, ([node, answer]) => [node, ruleSchema.nullable().parse(answer)]));
+}
+
+/** What the next edit signs about the present one, so that a later report cannot choose what a cancellation goes back to. */
+function parentStateOf(state: RuleState): DeliveryOptions["parentState"] {
+  if (state.waiting.length > 0) return "pending";
+  return state.running.length > 0 && verifiedTextOf(state) !== undefined ? "applied" : undefined;
+}
+
+/** History and conflicts show only edits, so a user who restores one from there has not seen that this would enable the rule. */
+function isDisabledWithoutEdit({ change, intended }: RuleState): boolean {
+  const isShown =
+    change !== undefined && (change.action === "disable" || specOfChange(change)?.enabled === false);
+  return !isShown && intended.some(({ spec }) => !spec.enabled);
 }
 
 /** For entity tags. It follows the text, so that it also changes with an edit that has left no record, and not when a node applies one. */

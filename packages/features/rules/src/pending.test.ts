@@ -1,4 +1,5 @@
-import { ForgedEdits, refusal } from "@pi-controller/feature/testing";
+import { NodeStatuses } from "@pi-controller/feature/node-status";
+import { ForgedEdits, type MemoryDisk, refusal } from "@pi-controller/feature/testing";
 import { describe, expect, it, vi } from "vitest";
 import {
   cancelRuleChange,
@@ -11,7 +12,8 @@ import {
   ruleResource,
   updateRule,
 } from "./contract/index.ts";
-import { rulesCollection } from "./published.ts";
+import { manifest } from "./manifest.ts";
+import { REPORTS, rulesCollection } from "./published.ts";
 import { type Body, block, is, keep, set, when } from "./testing/sample-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
@@ -342,6 +344,48 @@ describe("cancelling", () => {
     await expect(home.call(cancelRuleChange, { name })).rejects.toThrow("its earlier version is not known");
   });
 
+  it.each<[string, (home: TestHome) => Promise<unknown>]>([
+    ["an edit", (home) => save(home, edited)],
+    ["a deletion", (home) => home.call(deleteRule, { name, allowPending: true })],
+  ])("%s does not go back to an older text that a forged report and copy name", async (_what, change) => {
+    const home = await TestHome.start();
+    await home.create({ ...watering, displayName: "Unsafe" });
+    const copies = home.node(SHED).documents.own.collection(rulesCollection);
+    const [[oldCopy], [oldEdit]] = [copies.all(), changesIn(home).all()];
+    await save(home, { ...watering, displayName: "Safe" });
+    await home.stop(SHED);
+    await change(home);
+    await copies.put(name, oldCopy ?? expect.unreachable());
+    await new NodeStatuses(home.node(SHED), REPORTS).publish(name, { applied: oldEdit });
+    home.mergeDocuments();
+    await home.call(cancelRuleChange, { name });
+    await bringBack(home);
+    expect(await home.rule()).toMatchObject({ displayName: "Safe", status: "active" });
+  });
+
+  it("an edit does not start a rule that was stopped without a signature after it", async () => {
+    const home = await TestHome.start();
+    await home.create(watering);
+    home.partition([SHED]);
+    await save(home, edited);
+    await home.call(disableRule, { name }, { ...unsigned, at: SHED });
+    home.heal();
+    await home.clock.advance(MINUTE);
+    await home.call(cancelRuleChange, { name });
+    expect(await home.rule()).toMatchObject({ status: "disabled" });
+  });
+
+  it("a new rule does not bring back a namesake that was deleted without a signature", async () => {
+    const home = await TestHome.start();
+    await home.create(watering);
+    await home.call(deleteRule, { name }, unsigned);
+    await home.stop(SHED);
+    await home.call(createRule, { name, ...edited, allowPending: true });
+    await home.call(cancelRuleChange, { name });
+    await bringBack(home);
+    expect(await list(home)).toEqual({ items: [] });
+  });
+
   it("a new rule deletes it", async () => {
     const home = await shedOff(null);
     await home.call(createRule, { name, ...watering, allowPending: true });
@@ -406,6 +450,59 @@ it.each([
   home.fullDisks.clear();
   await home.clock.advance(10 * MINUTE);
   expect([(await home.rule()).status, (await home.rule()).pending]).toEqual(["active", undefined]);
+});
+
+it("keeps a rule and its grants if both of its nodes refuse the deletion", async () => {
+  const home = await TestHome.start();
+  await home.create(when(closed, set("lamp", "on"), set("pump", "on")));
+  home.fullDisks.add(HOUSE).add(SHED);
+  await expect(home.call(deleteRule, { name })).rejects.toThrow("full");
+  home.fullDisks.clear();
+  await home.clock.advance(10 * MINUTE);
+  expect([(await home.rule()).status, home.endedGrants]).toEqual(["active", []]);
+});
+
+it("does not take an edit that it cannot parse for a deletion", async () => {
+  const home = await shedOff();
+  const [created = expect.unreachable()] = changesIn(home).all();
+  const later = { version: created.version + 1, holders: {}, content: { name, action: "pause" } };
+  const { digest, id, part, record, version } = changesIn(home).altered(created, later, "ada");
+  await home.stop(HOUSE);
+  // A later release has accepted it, and was then rolled back.
+  const accepted = { digest, id, part, version, isHead: true, record: JSON.stringify(record) };
+  for (const node of [HOUSE, SHED]) await home.node(node).ownEdits.write(ruleResource.kind, [accepted]);
+  await home.start(HOUSE);
+  expect(await list(home)).toEqual({ items: [expect.objectContaining({ name })] });
+  await bringBack(home);
+  expect(home.disks.has(SHED)).toBe(true);
+  expect(await problemsOf(home)).toContainEqual(
+    expect.objectContaining({
+      text: expect.stringContaining("Changing the rule has failed on shed: It cannot read this rule"),
+    }),
+  );
+});
+
+it("does not observe the devices on a node without rules", async () => {
+  const home = await TestHome.start();
+  const observe = vi.spyOn(home.devices, "observe");
+  await home.restart(SHED);
+  await home.clock.advance(MINUTE);
+  expect(observe).not.toHaveBeenCalled();
+});
+
+it.each<[string, (disk: MemoryDisk, file: string) => unknown]>([
+  ["damaged", (disk, file) => disk.texts.set(file, "{")],
+  ["unreadable", (disk, file) => disk.unreadable.add(file)],
+])("keeps a rule deleted without a signature if its node's applied edits are %s", async (_what, harm) => {
+  const home = await TestHome.start();
+  await home.create(watering);
+  await home.call(deleteRule, { name }, unsigned);
+  await home.stop(SHED);
+  harm(home.otherFilesOf(SHED), manifest.stateFiles.appliedChanges.name);
+  await bringBack(home);
+  await home.stop(SHED);
+  await bringBack(home);
+  expect([await list(home), home.disks.size]).toEqual([{ items: [] }, 0]);
 });
 
 it("completes a deletion that only one of two nodes has refused", async () => {

@@ -50,6 +50,7 @@ export class RuleChanges implements Service {
   readonly #components: Components;
   readonly #subscriptions = new Subscriptions();
   readonly #started = Promise.withResolvers<void>();
+  #isObservingDevices = false;
 
   constructor(components: Components) {
     const { local, nodes, saveAgain, state } = components;
@@ -81,8 +82,10 @@ export class RuleChanges implements Service {
       checkAt: (...check) => this.#checkAt(...check),
       isSettledAt: (node, wanted) => isSettledAt(components, changeOf(wanted), node),
       inOrder: (due) => inSafeOrder(due, nodes.self),
-      apply: async (due, attempt) =>
-        applyEdit({ ...components, onNodes: this.onNodes, rules: await local() }, due, attempt),
+      apply: async (due, attempt) => {
+        this.#observeDevices();
+        return applyEdit({ ...components, onNodes: this.onNodes, rules: await local() }, due, attempt);
+      },
       answerOf: async (name) => (await local()).find(name),
       verbOf: ({ action }) => VERBS[action],
       applied: state.open("appliedChanges", appliedFormat),
@@ -96,7 +99,6 @@ export class RuleChanges implements Service {
   }
 
   async start(): Promise<void> {
-    this.#subscriptions.add(this.#components.devices.observe(() => this.onNodes.retry()));
     await this.onNodes.start();
     this.#started.resolve();
   }
@@ -152,6 +154,13 @@ export class RuleChanges implements Service {
     });
   }
 
+  /** A failed edit may be waiting for a device. Observing them has a cost, so it begins with the first edit for this node. */
+  #observeDevices(): void {
+    if (this.#isObservingDevices) return;
+    this.#isObservingDevices = true;
+    this.#subscriptions.add(this.#components.devices.observe(() => this.onNodes.retry()));
+  }
+
   #stateOf(name: string, running: readonly PlacedRule[], nodes?: readonly NodeId[]): RuleState {
     const wanted = this.onNodes.wanted(name);
     const known = {
@@ -175,10 +184,10 @@ export class RuleChanges implements Service {
   ): Promise<unknown> | undefined {
     const { calls } = this.#components;
     if (spec === undefined) {
-      // A node that refuses must not keep the rule running on the others, or an earlier change pending.
+      // A node that refuses must not keep the rule running on the others, or an earlier change pending; see `Editor.delete`.
       const { running, waiting } = this.stateOf(name);
-      const isOnlyNode = waiting.length === 0 && running.every((copy) => copy.node === node);
-      return isOnlyNode ? calls.call(messages.checkDeleteAtNode, { node, name }, call) : undefined;
+      const mayRefuse = waiting.length === 0 && running.every((copy) => copy.node === node);
+      return mayRefuse ? calls.call(messages.checkDeleteAtNode, { node, name }, call) : undefined;
     }
     const submission = submissionFor(spec, node);
     const isNew = spec.action === "create" && publishedAt(this.#components, node, name) === undefined;

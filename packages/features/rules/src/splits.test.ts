@@ -87,6 +87,22 @@ describe.each<[string, Body]>([
   });
 });
 
+it("a conflict shows that restoring it would enable the rule", async () => {
+  const home = await afterSplit(watering, disabling, saving({ ...watering, displayName: "Edited" }));
+  expect(await home.peer(HOUSE).features.rules.conflicts?.()).toMatchObject([
+    { lost: { content: { enabled: true } }, current: { content: { enabled: false } } },
+  ]);
+});
+
+it("restoring a lost edit keeps a rule disabled if its conflict does not show that it is", async () => {
+  const [lost, winner] = ["Lost", "Winner"].map((displayName) => saving({ ...watering, displayName }));
+  const home = await afterSplit(watering, lost as Edit, winner as Edit);
+  const signIntent = () => Promise.reject(new Error("It cannot sign"));
+  await home.call(disableRule, { name }, { context: { signIntent } });
+  await restoreLostEdit(home);
+  expect(await home.rule()).toMatchObject({ displayName: "Lost", status: "disabled" });
+});
+
 it("a pending edit keeps its author if somebody else discards its conflict", async () => {
   const home = await TestHome.start(undefined, [{ name: "a", id: HOUSE }, { name: "b", id: SHED }, "c"]);
   await home.stop(SHED);

@@ -5,7 +5,7 @@ import { type Edit, MAIN } from "./edit.ts";
 import type { Draft, EditLog } from "./edit-log.ts";
 import type { Contents } from "./spec-format.ts";
 
-export interface DraftOptions extends Pick<Draft, "holders"> {
+export interface DraftOptions extends Pick<Draft, "holders" | "parentState"> {
   /** A head that the edit replaces even if its content stays the same. */
   readonly replaces?: Edit;
   /** Parts without an edit that are signed even if they stay as `Behaviour.initial` has them. */
@@ -37,7 +37,7 @@ interface Transition<Spec> {
 export async function draftsFor<Spec extends object>(
   store: Store<Spec>,
   { after, before, current, id, parts, wanted }: Transition<Spec>,
-  { confirms = [], holders, isRenewed, replaces: resolved }: DraftOptions,
+  { confirms = [], holders, isRenewed, parentState, replaces: resolved }: DraftOptions,
 ): Promise<Draft[]> {
   const { behaviour, log } = store;
   // Other nodes may have accepted an edit that this one cannot verify, so deleting that needs a signature too.
@@ -68,7 +68,7 @@ export async function draftsFor<Spec extends object>(
     const isSettled = (head: Edit) =>
       [content, heads[0]?.content ?? null].some((each) => looksAlike(store, head, each));
     const replaces = heads.filter((head) => head === resolved || isSettled(head));
-    return { part, content, heads, holders, rank, replaces };
+    return { part, content, heads, holders, parentState, rank, replaces };
   });
 }
 

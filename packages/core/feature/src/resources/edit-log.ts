@@ -61,7 +61,7 @@ export interface EditLogOptions {
 }
 
 /** A change of one part, before it is signed. */
-export interface Draft extends Pick<EditText, "holders" | "repeats"> {
+export interface Draft extends Pick<EditText, "holders" | "parentState" | "repeats"> {
   readonly part: string;
   readonly content: Content | null;
   /** The part's heads when the author read it, with the winner first. */
@@ -216,10 +216,9 @@ export class EditLog implements Service {
   async receive(edits: readonly Edit[]): Promise<boolean> {
     const arrived = this.#newAmong(edits);
     for (const edit of arrived) if (!(await this.#isValid(edit))) return false;
-    // Writing them back now would only repeat what the document is about to bring.
-    const settled = arrived.filter(({ id }) => !this.#unsettled.has(id));
     this.#accept(arrived);
-    for (const { id } of settled) this.#unsettled.delete(id);
+    // The document is about to bring them. They are written back later, in case the sender dies before it has.
+    if (arrived.length > 0) this.#reconciler.retryLater();
     this.#saving.add().catch(() => this.#reconciler.trigger());
     return true;
   }
@@ -306,7 +305,7 @@ export class EditLog implements Service {
     await this.adopt();
   }
 
-  #order(id: string, { content, heads, holders, part, rank, repeats, replaces }: Draft) {
+  #order(id: string, { content, heads, holders, parentState, part, rank, repeats, replaces }: Draft) {
     const { nodes, now, random } = this.#context;
     const nowMs = Math.floor(now());
     // Other nodes may have accepted an unverified edit. But it may be forged, and must not use up the versions.
@@ -325,7 +324,16 @@ export class EditLog implements Service {
       )
       .map((edit) => ({ version: edit.version, lineage: plausibleLineage(edit) }));
     const lineage = nextLineage([...replaces, ...applied], { version, writer: this.#writer }, open);
-    return { part, content, version, lineage, parent: heads[0]?.digest ?? null, holders, repeats };
+    return {
+      part,
+      content,
+      version,
+      lineage,
+      parent: heads[0]?.digest ?? null,
+      parentState,
+      holders,
+      repeats,
+    };
   }
 
   async #sign(fields: EditText, call: CallContext): Promise<Edit> {

@@ -31,6 +31,8 @@ const textSchema = z.object({
   holders: z.record(nodeIdSchema, z.string().max(64)).optional(),
   /** For such a kind: the digest of the edit that this one only confirms. A node that has applied that edit has nothing to do. */
   repeats: sha256Schema.optional(),
+  /** For such a kind: whether the nodes ran the parent, or it was still pending. Left out if they ran something else. */
+  parentState: z.enum(["applied", "pending"]).optional(),
 });
 export type EditText = z.infer<typeof textSchema>;
 

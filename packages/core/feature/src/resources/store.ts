@@ -161,13 +161,18 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
   /**
    * Stores a spec that has passed its kind's checks, even if it changes nothing. Concurrent calls share their writes.
    *
-   * @param holders see `Edit.holders`
+   * @param seen what the author has seen of the nodes
    * @returns at least one edit
    * @throws MeshError as `edit`
    */
-  put(name: string, spec: Spec | undefined, call: CallContext, holders: Holders): Promise<Edit[]> {
+  put(
+    name: string,
+    spec: Spec | undefined,
+    call: CallContext,
+    seen: Pick<Edit, "holders" | "parentState">,
+  ): Promise<Edit[]> {
     return this.#edits.beside(name, () =>
-      this.#edit(name, () => spec, call, { holders, isRenewed: true }, {}),
+      this.#edit(name, () => spec, call, { ...seen, isRenewed: true }, {}),
     );
   }
 

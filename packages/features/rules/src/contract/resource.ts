@@ -30,8 +30,6 @@ export const ruleResource = defineResource({
       .optional(),
     /** A node that already has the result does nothing. */
     isCancellation: z.literal(true).optional(),
-    /** The nodes ran something other than the previous edit, so a cancellation must not go back to that. */
-    replacesOwnVersion: z.literal(true).optional(),
   }),
 });
 export type RuleEdit = z.infer<typeof ruleResource.spec>;

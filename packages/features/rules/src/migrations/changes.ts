@@ -2,12 +2,13 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { lineageField } from "@pi-controller/feature/lineage";
-import type { Formerly } from "@pi-controller/feature/resources";
+import type { Edit, Formerly } from "@pi-controller/feature/resources";
 import { formerSource, withLostEdits } from "@pi-controller/feature/resources/migrations";
 import { nodeIdSchema, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { digestOfSpec, type EarlierText } from "../change.ts";
 import { MAX_ACTIONS, ruleNameSchema } from "../contract/index.ts";
-import { signedRuleSchema } from "../published.ts";
+import { placedSpecSchema, signedRuleSchema } from "../published.ts";
 
 function changeSchema() {
   const rule = signedRuleSchema.extend({
@@ -26,9 +27,10 @@ function changeSchema() {
     savedAt: timestampSchema,
     signature: z.string().max(8_192),
     ...lineageField,
-    // These three are no longer used, but the signature covers them.
+    /** The digest of the text that a cancellation goes back to, or null if the rule is new. */
     earlier: z.string().max(64).nullable().optional(),
     earlierRule: rule.pick({ text: true, nodes: true, followsZone: true }).optional(),
+    /** No longer used, but the signature covers it. */
     textEdit: z.object({ version: z.int(), ...lineageField }).optional(),
   });
 }
@@ -55,6 +57,26 @@ const source = formerSource("rule-changes", changeSchema, (change) => {
 });
 
 export const formerChanges: Formerly = { sources: withLostEdits(source) };
+
+/**
+ * What cancelling a change of 0.4.0 goes back to. It has signed only the digest, unless it moved the rule to another node.
+ *
+ * @param copies any of these counts if it has that digest
+ * @returns null if the rule is new; undefined if the text is not known, or the edit is not of that release
+ */
+export function textBeforeFormer(
+  { record }: Edit,
+  copies: readonly EarlierText[],
+): EarlierText | null | undefined {
+  if (!("former" in record)) return undefined;
+  // `source` has validated the record.
+  const { earlier, earlierRule } = record.former as Pick<FormerChange, "earlier" | "earlierRule">;
+  if (earlier === null) return null;
+  const { followsZone, nodes: [node] = [], text = "" } = earlierRule ?? {};
+  const spec = placedSpecSchema.safeParse(parseJson(text)).data;
+  const included = spec === undefined || node === undefined ? [] : [{ followsZone, node, spec }];
+  return [...included, ...copies].find((each) => digestOfSpec(each.spec) === earlier);
+}
 
 function withBody({ text, ...rule }: NonNullable<FormerChange["rule"]>): object {
   return { ...rule, body: parseJson(text) };

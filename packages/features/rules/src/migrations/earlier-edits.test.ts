@@ -2,7 +2,7 @@
 import { signRecord } from "@pi-controller/feature/signing";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
-import { signedOf } from "../change.ts";
+import { digestOfSpec, signedOf } from "../change.ts";
 import {
   cancelRuleChange,
   deleteRule,
@@ -165,13 +165,16 @@ const withdrawalsIn = (home: TestHome) => home.node(HOUSE).documents.mesh.collec
 /** Writes a record of 0.4.0. @param olderNodes those that ran 0.3.0 at the time */
 async function postChange(
   home: TestHome,
-  request: Pick<FormerChange, "action" | "rule">,
+  request: Pick<FormerChange, "action" | "earlier" | "earlierRule" | "rule">,
   olderNodes = [SHED],
 ): Promise<void> {
   const { documents } = home.node(HOUSE);
-  const { revision = "" } = documents.node(SHED).collection(rulesCollection).get(name) ?? {};
+  const revisions = [HOUSE, SHED].flatMap((node) => {
+    const copy = documents.node(node).collection(rulesCollection).get(name);
+    return copy === undefined ? [] : [[node, copy.revision] as const];
+  });
   const stamp = { version: home.clock.now() + 1, author: "ada", savedAt: stampOf(home) };
-  const change = { ...request, ...stamp, name, replaces: { [SHED]: revision }, olderNodes };
+  const change = { ...request, ...stamp, name, replaces: Object.fromEntries(revisions), olderNodes };
   const signature = await signRecord(home.as("ada"), digestOfFormer(change));
   const changes = documents.mesh.collection({ name: "rule-changes", schema: z.looseObject({}) });
   await changes.put(name, { ...change, signature });
@@ -244,6 +247,35 @@ describe("a pending change of 0.4.0", () => {
     await whileShedIsOff(home, () => edit(home).then(() => home.call(cancelRuleChange, { name })));
     const { displayName, pending, status } = await home.rule();
     expect([status, displayName, pending]).toEqual(["active", undefined, undefined]);
+  });
+
+  it("can be cancelled after one of two nodes has applied it", async () => {
+    const home = await TestHome.start();
+    await home.create(when(is("door", "closed"), set("lamp", "on"), set("pump", "on")));
+    const copy = home.node(SHED).documents.own.collection(rulesCollection).get(name);
+    await whileShedIsOff(home, async () => {
+      await postChange(home, { action: "disable", earlier: copy && digestOfSpec(copy.spec) }, []);
+      expect((await home.rule()).pending?.change).toBe("disable");
+      await home.call(cancelRuleChange, { name });
+    });
+    await home.feed("door", 1);
+    expect([home.isOn("lamp"), home.isOn("pump")]).toEqual([true, true]);
+  });
+
+  it("can be cancelled after it has moved the rule to a node that is off", async () => {
+    const home = await TestHome.start();
+    const lighting = when(is("door", "closed"), set("lamp", "on"));
+    await saveAsEarlier(home, lighting, HOUSE);
+    const earlierRule = await signed(home, lighting, HOUSE);
+    const earlier = digestOfSpec(specNamed(name, lighting));
+    await whileShedIsOff(home, async () => {
+      const { nodes, text } = earlierRule;
+      const rule = await signed(home, watering);
+      await postChange(home, { action: "update", rule, earlier, earlierRule: { nodes, text } }, []);
+      await home.call(cancelRuleChange, { name });
+    });
+    await home.feed("door", 1);
+    expect([home.isOn("lamp"), home.isOn("pump")]).toEqual([true, false]);
   });
 });
 

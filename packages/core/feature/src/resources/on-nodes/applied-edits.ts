@@ -30,6 +30,11 @@ export class AppliedEdits {
     });
   }
 
+  /** Whether the file may have had entries that `load` has not read. */
+  get isIncomplete(): boolean {
+    return this.#file !== undefined && (this.#file.wasDamaged || this.#file.isUnreadable);
+  }
+
   get(id: string): Applied | undefined {
     return this.#entries.get(id);
   }

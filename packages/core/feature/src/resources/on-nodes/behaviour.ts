@@ -10,12 +10,17 @@ import type { Edit } from "../edit.ts";
 /** What the nodes of one resource are to have. */
 export interface Wanted<Spec> {
   readonly id: string;
-  /** Undefined after a deletion. */
+  /** Undefined after a deletion, and if this release cannot parse the edit; see `isUnreadable`. */
   readonly spec: Spec | undefined;
   /** The most recent of its winning edits. A node acts with the rights of that edit's signer. */
   readonly edit: Edit;
   /** Identifies it in the nodes' reports. */
   readonly stamp: ReportedEdit;
+}
+
+/** Whether a later release has accepted the edit, and this one cannot parse it. That must never count as a deletion. */
+export function isUnreadable({ edit, spec }: Wanted<unknown>): boolean {
+  return spec === undefined && edit.content !== null;
 }
 
 /** What a node remembers of the last edit that it has applied to a resource. */
@@ -60,7 +65,7 @@ export interface NodeBehaviour<Spec> {
   /** Groups are applied one after the other, and the members of a group concurrently. By default, each is a group. */
   inOrder?(due: readonly Due<Spec>[]): readonly (readonly Due<Spec>[])[];
   /**
-   * Brings this node to the spec. After a crash, it may be called again for the same edit.
+   * Brings this node to the spec, which is undefined only for a deletion. After a crash, it may be called again for the same edit.
    *
    * @returns a fingerprint of what the node now holds, null for nothing, or undefined to be tried again later
    * @throws MeshError, and leaves the earlier version running

@@ -12,7 +12,7 @@ const USUAL_CHECK_MS = 1_000;
 /** Kept back from a request's time, to tell the caller that the edit is pending. */
 const ANSWER_MS = 500;
 
-export interface DeliveryOptions {
+export interface DeliveryOptions extends Pick<Edit, "parentState"> {
   /** Whether the edit may stay pending for this node if it is absent. By default, for none. */
   readonly mayWaitFor?: (node: NodeId) => boolean;
   /** Nodes that count as up, but that this request has already found not to answer. */
@@ -41,6 +41,7 @@ export class Delivery<Spec extends object> {
   readonly #call: CallContext;
   readonly #restOfCall: () => CallContext;
   readonly #mayWaitFor: (node: NodeId) => boolean;
+  readonly #parentState: Edit["parentState"];
   readonly #answers = new Map<NodeId, unknown>();
   #edits: readonly Edit[] = [];
 
@@ -49,7 +50,7 @@ export class Delivery<Spec extends object> {
     components: Components<Spec>,
     { name, spec }: { readonly name: string; readonly spec: Spec | undefined },
     call: CallContext,
-    { absentNodes = [], mayWaitFor = () => false }: DeliveryOptions,
+    { absentNodes = [], mayWaitFor = () => false, parentState }: DeliveryOptions,
   ) {
     const { progress } = components;
     const { clock, nodes } = progress.store.context;
@@ -67,6 +68,7 @@ export class Delivery<Spec extends object> {
     this.#call = call;
     this.#restOfCall = countDown(clock, { ...call, timeoutMs: call.timeoutMs - ANSWER_MS });
     this.#mayWaitFor = mayWaitFor;
+    this.#parentState = parentState;
   }
 
   /** Asks all its nodes, and changes nothing. @throws MeshError as a node; UNAVAILABLE for an absent one that it may not wait for */
@@ -79,7 +81,8 @@ export class Delivery<Spec extends object> {
   /** From here on the edit takes effect, whatever becomes of the call. @throws MeshError as `ResourceStore.put` */
   async store(): Promise<void> {
     const { store } = this.#components.progress;
-    this.#edits = await store.put(this.#name, this.#spec, this.#call, this.holders);
+    const seen = { holders: this.holders, parentState: this.#parentState };
+    this.#edits = await store.put(this.#name, this.#spec, this.#call, seen);
   }
 
   /**

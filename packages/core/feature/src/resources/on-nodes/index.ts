@@ -6,7 +6,7 @@ import { nodeProblemKey, type Problem } from "../../problems.ts";
 import type { Edit } from "../edit.ts";
 import { ancestorsOf } from "../history.ts";
 import { capitalized, type ResourceStore, type Update } from "../store.ts";
-import type { NodeBehaviour, Waiting, Wanted } from "./behaviour.ts";
+import { isUnreadable, type NodeBehaviour, type Waiting, type Wanted } from "./behaviour.ts";
 import { briefly, isUnanswered, requestsOf } from "./calls.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
 import { NodeReconciler } from "./node-reconciler.ts";
@@ -147,12 +147,13 @@ export class OnNodes<Spec extends object> implements Service {
     });
   }
 
-  #problemOf({ edit, id, spec }: Wanted<Spec>, waiting: readonly Waiting[]): Problem {
+  #problemOf(wanted: Wanted<Spec>, waiting: readonly Waiting[]): Problem {
+    const { edit, id, spec } = wanted;
     const { store } = this;
     const { nodes } = store.context;
     const { noun, rights } = store.kind;
     const name = store.nameOfId(id);
-    const what = `${this.#progress.verbOf(spec).doing} the ${noun}`;
+    const what = `${isUnreadable(wanted) ? "Changing" : this.#progress.verbOf(spec).doing} the ${noun}`;
     const pending = waiting.filter(({ state }) => state === "pending").map(({ node }) => node);
     const hasFailed = pending.length < waiting.length;
     const isStillHeld = waiting.some(({ node }) => this.#progress.behaviour.heldAt(node, id) !== undefined);

@@ -2,7 +2,7 @@ import { Reconciler, Subscriptions } from "@pi-controller/runtime";
 import { type ErrorCode, MeshError } from "@pi-controller/schema";
 import type { NodeReport, NodeStatus } from "../../node-status.ts";
 import { AppliedEdits } from "./applied-edits.ts";
-import type { Due, Wanted } from "./behaviour.ts";
+import { type Due, isUnreadable, type Wanted } from "./behaviour.ts";
 import type { Outcome } from "./calls.ts";
 import type { Progress } from "./progress.ts";
 
@@ -44,6 +44,7 @@ export class NodeReconciler<Spec extends object> {
       // The signer of a failed edit may have gained a right.
       store.context.trust.observe(() => this.trigger()),
     );
+    if (this.#applied.isIncomplete) this.#recallRemoved();
     this.#isStarted = true;
     this.trigger();
   }
@@ -101,6 +102,22 @@ export class NodeReconciler<Spec extends object> {
     return { state: "applied", answer: (await behaviour.answerOf?.(wanted.id)) ?? null };
   }
 
+  /**
+   * Keeps an applied edit from bringing back a resource that was then removed without an edit. Reports can be forged,
+   * so they never count for a resource that this node still has.
+   */
+  #recallRemoved(): void {
+    const { behaviour, reports, store } = this.#progress;
+    const { self } = store.context.nodes;
+    for (const id of store.log.ids()) {
+      const { edit, spec, stamp } = this.#progress.wanted(id) as Wanted<Spec>;
+      const isRemoved = spec !== undefined && behaviour.heldAt(self, id) === undefined;
+      if (isRemoved && this.#applied.get(id) === undefined && reports.of(self, id, stamp).state === "applied")
+        this.#applied.set(id, { ...stamp, lineage: edit.lineage, result: null });
+    }
+    void this.#applied.flush();
+  }
+
   async #applyAndReport(): Promise<void> {
     await this.catchUp();
     await this.#reports.caughtUp();
@@ -150,6 +167,8 @@ export class NodeReconciler<Spec extends object> {
       return this.#applied.flush();
     };
     try {
+      if (isUnreadable(due))
+        throw new MeshError("UNIMPLEMENTED", `It cannot read this ${store.kind.noun}: upgrade it first`);
       const result = await behaviour.apply(due, { failed, noteResult });
       if (result === undefined) {
         this.#unfinished.set(id, { wanted });

@@ -198,6 +198,20 @@ describe("a node", () => {
     expect(shown()).toEqual({ "b/door": "closed" });
   });
 
+  it("writes an edit that it was sent into the document, if its author's node dies first", async () => {
+    const { at, mesh, save, settle } = await start();
+    await save("open");
+    await settle();
+    mesh.partition(["a"]);
+    await save("closed", ["b"], { mayWait: true });
+    const records = [JSON.stringify(at("a").wanted("door")?.edit.record)];
+    await mesh.stop("a");
+    const delivery = at("b").procedures.find(({ definition }) => definition.name === "signs.apply-at-node");
+    await mesh.run(Promise.resolve(delivery?.run({ node: idOf("b"), records }, mesh.caller({ at: "b" }))));
+    await settle();
+    expect(at("c").wanted("door")?.spec?.text).toBe("closed");
+  });
+
   it("reports a forged edit as failed, and does not apply it", async () => {
     const { at, mesh, save, settle, shown } = await start();
     await save("open");
@@ -236,7 +250,7 @@ describe("a resource that a node had before its first edit", () => {
     await settle();
     const call = mesh.caller({ at: "a" });
     for (let index = 0; index < 202; index++)
-      await mesh.run(at("a").store.put(`sign-${index}`, undefined, call, {}));
+      await mesh.run(at("a").store.put(`sign-${index}`, undefined, call, { holders: {} }));
     await mesh.stop("c");
     await mesh.start("b");
     await settle();

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { OnNodes, type ResourceStore, type Wanted } from "@pi-controller/feature/resources";
+import { isUnreadable, OnNodes, type ResourceStore, type Wanted } from "@pi-controller/feature/resources";
 import { type StateMap, stateMap } from "@pi-controller/feature/state";
 import { abortable, Reconciler, type Service, Subscriptions, unlessLate } from "@pi-controller/runtime";
-import { type Labels, labelsSchema, MeshError, type NodeId, toNodeName } from "@pi-controller/schema";
+import { type Labels, labelsSchema, type NodeId, toNodeName } from "@pi-controller/schema";
 import * as z from "zod";
 import { Applier, type ApplierComponents, type Kind } from "./applier.ts";
 import { inLabelSyntax, MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contract/index.ts";
@@ -72,11 +72,16 @@ export class Follower implements Service {
 
   async start(): Promise<void> {
     const { cardLabels, labels } = this.#components;
-    await this.#file.load();
-    this.#cardLabels = inLabelSyntax(await cardLabels());
-    this.#subscriptions.add(labels.observe(() => this.onNodes.retry()));
-    await this.onNodes.start();
-    this.#started.resolve();
+    const retry = () => this.onNodes.retry();
+    try {
+      // The node starts even if the file is unreadable. That is logged and listed as a problem, and the templates wait.
+      await this.#file.load().catch(() => undefined);
+      this.#cardLabels = inLabelSyntax(await cardLabels());
+      this.#subscriptions.add(labels.observe(retry), this.#file.onReadable(retry));
+      await this.onNodes.start();
+    } finally {
+      this.#started.resolve();
+    }
   }
 
   async stop(): Promise<void> {
@@ -91,7 +96,7 @@ export class Follower implements Service {
     const { labels, nodes } = this.#components;
     const selector = inLabelSyntax(spec.labels);
     return nodes.all().filter((node) => {
-      if (node === nodes.self) return this.#isForThisNode(spec);
+      if (node === nodes.self && !this.#file.isUnreadable) return this.#isForThisNode(spec);
       const known = labels.labelsOf(node);
       return this.#isFollowing(node, spec.name)
         ? !isExcluded(selector, known)
@@ -103,12 +108,12 @@ export class Follower implements Service {
   async prepare(): Promise<void> {
     // Rules start first, and so can ask before this feature runs.
     await this.#started.promise;
-    if (this.#file.values().length === 0) return;
+    if (this.#file.isUnreadable || this.#file.values().length === 0) return;
     await this.onNodes.store.log.adopt().catch(() => undefined);
     await this.#components.labels.adopt().catch(() => undefined);
     for (const template of this.onNodes.all()) {
       const followed = this.#file.get(template.id);
-      if (followed?.selector === undefined || this.#haveRulesStarted) continue;
+      if (followed?.selector === undefined || isUnreadable(template) || this.#haveRulesStarted) continue;
       await this.#change(template, followed, async (applier) => {
         await applier.prepare(this.#wanted(template) ?? NOTHING, followed.prefix);
         return {};
@@ -121,14 +126,15 @@ export class Follower implements Service {
     const { clock, state } = this.#components;
     if (!state.exists("instances")) return;
     await this.#started.promise;
-    if (this.#ownerOf("devices", device) === undefined) return;
+    if (this.#file.isUnreadable || this.#ownerOf("devices", device) === undefined) return;
     const tried = abortable(this.onNodes.catchUp(), this.#stopped.signal).catch(() => undefined);
     await unlessLate(clock, CATCH_UP_WITHIN_MS, tried, async () => undefined);
   }
 
   #isFollowing(node: NodeId, name: string): boolean {
     const { documents, nodes } = this.#components;
-    const isStored = node === nodes.self && this.#file.get(name)?.selector !== undefined;
+    const isStored =
+      node === nodes.self && !this.#file.isUnreadable && this.#file.get(name)?.selector !== undefined;
     return isStored || instancesAt(documents, node, name) !== undefined;
   }
 
@@ -142,15 +148,14 @@ export class Follower implements Service {
   }
 
   /** @returns undefined unless this node is to follow it */
-  #wanted({ edit, id, spec }: Template): TemplateSpec | undefined {
-    if (spec === undefined && edit.content !== null && this.#file.get(id)?.selector !== undefined)
-      throw new MeshError("UNIMPLEMENTED", "It cannot read this template: upgrade it first");
+  #wanted({ spec }: Template): TemplateSpec | undefined {
     return spec && this.#isForThisNode(spec) ? spec : undefined;
   }
 
   /** See `NodeBehaviour.apply`. */
   async #apply(template: Template): Promise<typeof HELD | null | undefined> {
     const { isTakingOver, labels, rulesStarted } = this.#components;
+    await this.#file.load();
     this.#observeNode();
     // Changing an output waits for the rules, which wait for `prepare`.
     await abortable(rulesStarted(), this.#stopped.signal);
@@ -259,6 +264,7 @@ export class Follower implements Service {
 
   /** The writes begin together, so that they all precede this node's report. */
   async #publish(): Promise<void> {
+    if (this.#file.isUnreadable) return;
     const published = this.#components.documents.own.collection(instancesCollection);
     const writes = this.onNodes.all().map(async ({ id: name }) => {
       const followed = this.#file.get(name);

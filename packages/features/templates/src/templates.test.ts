@@ -1,3 +1,5 @@
+import { mkdir, rename, rmdir } from "node:fs/promises";
+import { join } from "node:path";
 import { canonicalJson } from "@pi-controller/document";
 import { applyAll, restoreRequest } from "@pi-controller/feature/testing";
 import { describeFormer, describeKind } from "@pi-controller/feature/testing/kind-contract";
@@ -10,6 +12,7 @@ import {
   setTemplate,
   type TemplateSpec,
 } from "./contract/index.ts";
+import { manifest } from "./manifest.ts";
 import { startLab } from "./testing/lab.ts";
 
 const name = "bench";
@@ -108,7 +111,48 @@ describe("a template's problems", () => {
   });
 });
 
+describe("a node that cannot read its file of instances", () => {
+  async function startUnreadable() {
+    const lab = await startWith();
+    const { mesh } = lab;
+    const file = join(mesh.node("b").directory, manifest.stateFiles.instances.name);
+    await lab.states();
+    await mesh.stop("b");
+    await rename(file, `${file}.aside`);
+    await mkdir(file);
+    await mesh.start("b");
+    const repair = () => rmdir(file).then(() => rename(`${file}.aside`, file));
+    return { ...lab, repair };
+  }
+
+  it("starts, and holds up neither its rules nor its outputs", async () => {
+    const { bench, mesh } = await startUnreadable();
+    const { templates } = mesh.peer("b").features;
+    await mesh.run(templates.prepare());
+    await mesh.run(templates.catchUp("b-led"));
+    expect(await mesh.call(getTemplate, { name }, { at: "b" })).toMatchObject({ nodes: [{ name: "b" }] });
+    expect(bench("b").steps).toEqual(["save b-led"]);
+  });
+
+  it("reports that, and applies a change once it can", async () => {
+    const { bench, mesh, repair, save, states } = await startUnreadable();
+    await save({ devices: [{ name: "fan" }] });
+    expect(await problemsAt(mesh, "b")).toEqual([expect.stringContaining("cannot read its file")]);
+    await repair();
+    expect(await states()).toEqual(["b applied"]);
+    expect([...bench("b").held]).toEqual(["b-fan"]);
+  });
+});
+
 describe("a template's labels", () => {
+  it("confirms those of its nodes when a change is undone", async () => {
+    const { mesh, save, states } = await startWith();
+    await save({ devices: [{ name: "led", displayName: "Light" }] });
+    await mesh.describe("c", { labels });
+    await mesh.call(nodeTemplates.procedures.undo, { name });
+    expect(await states()).toEqual(["b applied", "c applied"]);
+  });
+
   it("gives its devices only to the nodes that have them", async () => {
     const { bench, states } = await startWith();
     expect(await states()).toEqual(["b applied"]);
@@ -199,6 +243,14 @@ describe("taking entries out of a template", () => {
     await save({ devices: [{ name: "fan" }] });
     await mesh.clock.advance(SETTLE_MS);
     expect(bench("b").steps).toEqual(["stop b-fan", "stop b-led"]);
+  });
+
+  it("is not done by undoing the template's creation", async () => {
+    const { bench, mesh, states } = await startWith();
+    await expect(mesh.call(nodeTemplates.procedures.undo, { name })).rejects.toThrow(
+      "Nodes would delete its",
+    );
+    expect([await states(), [...bench("b").held]]).toEqual([["b applied"], ["b-led"]]);
   });
 
   it("is not done by the restore of an older backup", async () => {

@@ -1,6 +1,6 @@
 import type { Problem } from "@pi-controller/feature/problems";
 import { ResourceStore, type Wanted } from "@pi-controller/feature/resources";
-import { type CallContext, demand } from "@pi-controller/procedures";
+import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
 import { sleep } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
@@ -22,6 +22,8 @@ import type { TemplatesComponents } from "./ports.ts";
 import { labelProblemsOf, viewOf } from "./progress.ts";
 import { instancesAt } from "./records.ts";
 import { type LabelChange, labelsToSign } from "./targets.ts";
+
+type Update = (before: TemplateSpec | undefined) => TemplateSpec;
 
 const MAX_CONTENT_LENGTH = 32 * 1024;
 
@@ -48,6 +50,15 @@ export class Templates {
         backup?.suspects?.includes(spec.name) === true
           ? "Its signature had lapsed. Review it, and save it again"
           : (whyNotRestorable(spec, this.store.find(spec.name)?.spec) ?? spec),
+      whyUndoMayNotDelete(spec) {
+        const dropped = droppedEntries(spec, { devices: [], rules: [] }).join(", ");
+        return dropped === "" ? undefined : `Nodes would delete its ${dropped}. Delete the template instead`;
+      },
+      saveAgain: async (name, spec, call) => {
+        if (spec === undefined) return this.store.edit(name, () => undefined, call);
+        const { confirmed } = await this.#plan(name, () => spec, call);
+        return this.#save(name, { update: () => spec, confirmed }, call);
+      },
       backup: {
         stepTitle: "Restore template",
         signedKind: "node-template",
@@ -89,14 +100,9 @@ export class Templates {
       if (prune !== true) refuseDeletions(before, request);
       return request;
     };
-    // No label is confirmed for a template that would be refused, or that the caller cannot sign.
-    const { spec = request } = await this.store.check(name, update, call);
-    await this.store.prepare(spec, call);
-    const confirmed = this.#labelsToConfirm(spec, call);
+    const { confirmed, spec } = await this.#plan(name, update, call);
     if (dryRun) return this.#preview(spec, confirmed);
-    // The labels come first, or a node would stop its outputs until they have arrived.
-    await this.#confirm(confirmed, call);
-    await this.store.edit(name, update, call, { isRenewed: true });
+    await this.#save(name, { update, confirmed }, call);
     return this.#onceApplied(name, call, confirmed);
   }
 
@@ -105,6 +111,24 @@ export class Templates {
     this.get(name, call);
     await this.store.edit(name, () => undefined, call, { isRenewed: true });
     return this.#onceApplied(name, call);
+  }
+
+  /** Changes nothing, so that no label is confirmed for a template that would be refused, or that the caller cannot sign. */
+  async #plan(name: string, update: Update, call: CallContext) {
+    const spec = (await this.store.check(name, update, call)).spec as TemplateSpec;
+    await this.store.prepare(spec, call);
+    return { spec, confirmed: this.#labelsToConfirm(spec, call) };
+  }
+
+  async #save(
+    name: string,
+    { confirmed, update }: { readonly confirmed: readonly LabelChange[]; readonly update: Update },
+    call: CallContext,
+  ): Promise<void> {
+    endDryRun(call);
+    // The labels come first, or a node would stop its outputs until they have arrived.
+    await this.#confirm(confirmed, call);
+    await this.store.edit(name, update, call, { isRenewed: true });
   }
 
   async #checked(request: TemplateSpec, { requester }: CallContext): Promise<TemplateSpec> {

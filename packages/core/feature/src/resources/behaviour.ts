@@ -155,6 +155,8 @@ export interface Behaviour<Spec, Shown = Spec> {
    * @returns a sentence that says what to do instead, if it cannot come back
    */
   restorable?(spec: Spec, backup?: PartRestoreRequest): Spec | string;
+  /** For an undo that would delete the resource. @returns a sentence that says what to do instead, if it must not */
+  whyUndoMayNotDelete?(spec: Spec): string | undefined;
   /** Makes the edit for an undo, a restored conflict or a review, if that takes more than storing it. It checks rights and `If-Match`. */
   saveAgain?(name: string, spec: Spec | undefined, call: CallContext): Promise<unknown>;
   /** What history and conflicts show and compare, if the spec has more than users have entered. */

@@ -75,13 +75,17 @@ export async function undo<Spec extends object>(
   const id = store.idOf(name) ?? name;
   await store.restore(
     name,
-    async () => {
+    async (before) => {
       const known = await editsOf(store, name, call);
       const edits = to === undefined ? known.filter((edit) => !isBeforeGap(edit, known)) : known;
       const target = undoTarget(store, revisionsOf(store, edits), to);
       // Before its creation, it did not exist.
-      if (target === undefined && to === undefined && edits.some(isCreation)) return undefined;
-      if (target !== undefined) return target.spec === null ? undefined : restored(store, target.spec);
+      if (target?.spec === null || (target === undefined && to === undefined && edits.some(isCreation))) {
+        const refusal = before && store.behaviour.whyUndoMayNotDelete?.(before);
+        if (refusal !== undefined) throw new MeshError("FAILED_PRECONDITION", refusal);
+        return undefined;
+      }
+      if (target !== undefined) return restored(store, target.spec);
       const which = to === undefined ? "The previous revision" : `Revision ${to}`;
       throw new MeshError("NOT_FOUND", `${which} is not in the history of ${store.subjectOf(name)}`);
     },

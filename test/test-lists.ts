@@ -182,6 +182,7 @@ export const slowTests: readonly string[] = [
   "test/integration/signed-records.test.ts",
   "test/integration/stalls.test.ts",
   "test/integration/stolen-card.test.ts",
+  "test/simulation/promises/churn/",
   "test/simulation/promises/new-home.test.ts",
   "test/simulation/promises/templates.test.ts",
   "test/simulation/recipes/",

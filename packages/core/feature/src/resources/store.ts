@@ -24,6 +24,7 @@ export interface EditOptions extends DraftOptions {
 }
 
 type Holders = NonNullable<Edit["holders"]>;
+type SeenOnNodes = Pick<Edit, "holders" | "parentState">;
 
 type Checks<Spec> = Pick<Behaviour<Spec>, "check" | "checkDeletion">;
 
@@ -165,12 +166,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
    * @returns at least one edit
    * @throws MeshError as `edit`
    */
-  put(
-    name: string,
-    spec: Spec | undefined,
-    call: CallContext,
-    seen: Pick<Edit, "holders" | "parentState">,
-  ): Promise<Edit[]> {
+  put(name: string, spec: Spec | undefined, call: CallContext, seen: SeenOnNodes): Promise<Edit[]> {
     return this.#edits.beside(name, () =>
       this.#edit(name, () => spec, call, { ...seen, isRenewed: true }, {}),
     );

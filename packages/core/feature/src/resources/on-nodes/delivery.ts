@@ -180,6 +180,6 @@ export class Delivery<Spec extends object> {
     const { done } = progress.verbOf(this.#spec);
     const others = Array.from(this.#answers.keys(), (node) => context.nodes.nameOf(node));
     const what = others.length === 0 ? `was not ${done}` : `was ${done} on ${others.join(" and ")}, but not`;
-    return `The ${kind.noun} ${what} on ${context.nodes.nameOf(failed)}. The change stays pending until it is applied or replaced`;
+    return `The ${kind.noun} ${what} on ${context.nodes.nameOf(failed)}. The change stays pending until it is applied, replaced or cancelled`;
   }
 }

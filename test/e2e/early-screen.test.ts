@@ -203,14 +203,18 @@ describe.skipIf(skipWithout(capabilities.browser))("the screen of the last visit
       await load();
     });
 
-    it("says that a tap on the emergency stop was not sent, also once the application has loaded", async () => {
+    it("warns that outputs are not stopped, until the application's emergency stop is tapped", async () => {
+      const warning = page.getByRole("alert").getByText("Outputs are NOT stopped");
       const load = await reopen();
       await stopButton(page).click();
+      await toggle("Heater").click();
       await load();
-      await page
-        .getByRole("alert")
-        .getByText(/Your tap on .*Stop.* was not sent/i)
-        .waitFor();
+      await toggle("Pump").click();
+      await page.getByRole("switch", { name: "Pump", checked: true }).waitFor();
+      expect(await warning.count()).toBe(1);
+      await stopButton(page).click();
+      await page.getByRole("dialog").waitFor();
+      expect(await warning.count()).toBe(0);
     });
 
     it("passes the focus to the application", async () => {

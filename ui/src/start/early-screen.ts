@@ -70,21 +70,28 @@ export class EarlyScreen {
   }
 }
 
-/** The screen's values are old, so its buttons do nothing. The notice outlasts the screen, as nobody may take a tap for done. */
+/**
+ * The screen's values are old, so its buttons do nothing, and a notice says so. The warning for the emergency stop has no time
+ * limit: only a tap on the application's stop button removes it.
+ */
 function declineTap({ target }: Event): void {
   const button = target instanceof Element ? target.closest("button") : null;
   if (button === null) return;
   button.closest(".device-tile")?.setAttribute("aria-busy", "true");
+  if (document.querySelector(".not-stopped") !== null) return;
+  const isStop = button.matches(".stop-button");
   const label = button.getAttribute("aria-label") ?? button.textContent.trim();
   const notice = Object.assign(document.createElement("p"), {
-    className: "early-notice",
-    textContent: `Your tap on ${label} was not sent. Tap again once the page has loaded.`,
+    className: `early-notice${isStop ? " not-stopped" : ""}`,
+    textContent: `${isStop ? "Outputs are NOT stopped. Tap Stop outputs" : `Your tap on ${label} was not sent. Tap`} again once the page has loaded.`,
   });
   notice.setAttribute("role", "alert");
   document.querySelector("body > .early-notice")?.remove();
   document.body.append(notice);
-  document.getElementById("app")?.addEventListener("click", () => notice.remove(), { once: true });
-  setTimeout(() => notice.remove(), NOTICE_MS);
+  document.getElementById("app")?.addEventListener("click", (next) => {
+    if (!isStop || (next.target as Element).closest(".stop-button") !== null) notice.remove();
+  });
+  if (!isStop) setTimeout(() => notice.remove(), NOTICE_MS);
 }
 
 function elementOf(markup: string): HTMLElement {

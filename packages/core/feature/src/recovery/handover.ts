@@ -32,6 +32,6 @@ export interface HandoverRequest {
   readonly calls: Pick<Procedures, "call">;
   /** The user's call, with which all changes are made. */
   readonly call: CallContext;
-  /** Undefined for the plan, and when the new node continues by itself. See `requirePassword`. */
+  /** Undefined for the plan. See `requirePassword`. */
   readonly password?: string | undefined;
 }

@@ -111,6 +111,7 @@ function highestFirst(entries: readonly Seen[]): Seen[] {
   );
 }
 
+/** For the lineages of records that are not resources. Their writers name no node, so they have no entries for nodes. */
 export function isBounded({ seen }: Lineage): boolean {
   return Object.keys(seen).length <= MAX_WRITERS;
 }

@@ -63,7 +63,7 @@ export const replaceNode = procedure({
   summary: "Revoke a node, and have another one take over from it",
   description:
     "The new node gets the old one's name, labels, settings, devices, rules, jobs, backup targets, apps and place in its cluster. Poll the " +
-    "replacement while it is `running`. The new node continues an `interrupted` one. If it cannot, or the result is `incomplete`, repeat the request at any node.",
+    "replacement while it is `running`. If it is `interrupted` or `incomplete`, repeat the request at any node.",
   input: requestSchema.extend({ password: passwordSchema }),
   output: replacementSchema,
   right: REPLACE_NODES,

@@ -80,6 +80,19 @@ it("gives a rule of a role no other kind of object with a device's name", () => 
   ]);
 });
 
+it.each([["devices", "views"], ["views", "devices", "rules"], ["*"]])(
+  "reads a rule for %s and more as it was saved",
+  (...resources) => {
+    const [rights, saved] = [z.array(ruleSchema), [{ verbs: ["get"], resources, names: ["air", "hall"] }]];
+    expect(mapped(rights, mapped(rights, saved))).toEqual(saved);
+  },
+);
+
+it("joins no rules of a role that the translation has not affected", () => {
+  const saved = ["devices", "views"].map((each) => ({ verbs: ["get"], resources: [each], names: ["hall"] }));
+  expect(mapped(z.array(ruleSchema), saved)).toEqual(saved);
+});
+
 it.each([null, 5, "air", [], { name: 5, actions: [null, "air", { type: "set" }], block: {} }])(
   "passes the invalid input %j on unchanged",
   (input) => {

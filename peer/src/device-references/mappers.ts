@@ -1,4 +1,5 @@
 // The schemas that refer to devices, and how each of them does.
+import { isDeepStrictEqual } from "node:util";
 import { manifests } from "@pi-controller/catalog/manifests";
 import {
   actorSchema,
@@ -13,7 +14,7 @@ import {
 import { deviceSettingsSchema } from "@pi-controller/devices/contract";
 import { DEVICE_HOLDER, gpioViewSchema, SCRIPT_PURPOSE } from "@pi-controller/hardware/schemas";
 import { ruleRequestSchema } from "@pi-controller/rules/contract";
-import { type Resource, ruleSchema } from "@pi-controller/schema";
+import { type Resource, type Rule, ruleSchema } from "@pi-controller/schema";
 import { setTemplate, templateSchema, templateSpecSchema } from "@pi-controller/templates/contract";
 import { viewSpecSchema } from "@pi-controller/views/contract";
 import * as z from "zod";
@@ -68,40 +69,82 @@ function mapReservation(value: unknown, rename: Rename): unknown {
   return { ...value, purpose: SCRIPT_PURPOSE + rename(purpose.slice(SCRIPT_PURPOSE.length)) };
 }
 
-/** The rules of a role or a scope. One that also covers other objects is split, so that those keep their names. */
+/**
+ * The rules of a role or a scope. One that also covers other objects is split, so that those keep their names. Translating it
+ * back joins the parts again, so a role reads as it was saved.
+ */
 function mapRights(value: unknown, rename: Rename): unknown {
-  if (!Array.isArray(value)) return value;
-  return value.flatMap((given: unknown) => {
-    const rule = ruleSchema.safeParse(given).data;
-    if (rule?.names === undefined || rule.names.every((name) => rename(name) === name)) return [given];
-    const covered = rule.resources.includes("*") ? allResources() : rule.resources;
-    const parts = [
-      {
-        ...rule,
-        resources: covered.filter((each) => DEVICE_RESOURCES.includes(each)),
-        names: rule.names.map(rename),
-      },
-      { ...rule, resources: covered.filter((each) => !DEVICE_RESOURCES.includes(each)) },
-    ];
-    return parts[0]?.resources.length === 0 ? [given] : parts.filter(({ resources }) => resources.length > 0);
-  });
+  const given = z.array(ruleSchema).safeParse(value).data;
+  if (given === undefined) return value;
+  const mapped: { readonly rule: Rule; readonly formerNames: Rule["names"] }[] = [];
+  for (const part of given.flatMap((rule) => split(rule, rename))) {
+    const { names, resources } = part;
+    const rule = names && resources.every(isOfDevices) ? { ...part, names: names.map(rename) } : part;
+    const last = mapped.at(-1);
+    const haveMet =
+      last !== undefined &&
+      !isDeepStrictEqual(last.formerNames, names) &&
+      isDeepStrictEqual({ ...last.rule, resources }, rule);
+    if (haveMet) mapped.pop();
+    mapped.push({ rule: haveMet ? joined(last.rule, rule) : rule, formerNames: names });
+  }
+  return mapped.map(({ rule }) => rule);
 }
 
+function isOfDevices(resource: Resource): boolean {
+  return DEVICE_RESOURCES.includes(resource);
+}
+
+/** Each part covers only devices or none. The resources keep their order. */
+function split(rule: Rule, rename: Rename): Rule[] {
+  if (rule.names === undefined || rule.names.every((name) => rename(name) === name)) return [rule];
+  const covered = rule.resources.includes("*") ? allResources() : rule.resources;
+  const runs: Resource[][] = [];
+  for (const resource of covered) {
+    const run = runs.at(-1);
+    if (run?.every((each) => isOfDevices(each) === isOfDevices(resource))) run.push(resource);
+    else runs.push([resource]);
+  }
+  return runs.map((resources) => ({ ...rule, resources }));
+}
+
+function joined(one: Rule, other: Rule): Rule {
+  const resources = [...one.resources, ...other.resources];
+  return { ...one, resources: isDeepStrictEqual(resources, allResources()) ? ["*"] : resources };
+}
+
+/** Those of devices come first, so that `*` is split into only two parts. */
 function allResources(): Resource[] {
-  return Object.values(manifests).flatMap((manifest) =>
+  const all = Object.values(manifests).flatMap((manifest) =>
     "resources" in manifest ? Object.keys(manifest.resources) : [],
   );
+  return [...new Set([...DEVICE_RESOURCES, ...all])];
 }
 
 /** In a template, the names of its own devices and sequences come before those of the mesh. */
 function mapTemplate(value: unknown, rename: Rename): unknown {
-  const { devices = [], rules = [] } = entriesSchema.safeParse(value).data ?? {};
-  const own = [...devices, ...rules.filter(({ kind }) => kind === "sequence")].map(({ name }) => name);
-  // A device whose other name is that of an entry stays as it is, or it would be taken for the entry.
+  const own = ownNamesOf(value);
+  // Saves and renames refuse a clash with an entry, but concurrent ones can cause it. The device must not become the entry then.
   const renameOthers: Rename = (name) =>
     own.includes(name) || own.includes(rename(name)) ? name : rename(name);
   const withEntries = mapperOf(entriesWithReferences)?.(value, renameOthers);
   return mapperOf(instancesSchema)?.(withEntries, rename);
+}
+
+function ownNamesOf(template: unknown): string[] {
+  const { devices = [], rules = [] } = entriesSchema.safeParse(template).data ?? {};
+  return [...devices, ...rules.filter(({ kind }) => kind === "sequence")].map(({ name }) => name);
+}
+
+/** A device of the mesh that the template uses, and that the translation would turn into one of the template's own entries. */
+export function clashIn(template: unknown, rename: Rename): string | undefined {
+  const own = ownNamesOf(template);
+  let clash: string | undefined;
+  mapperOf(entriesWithReferences)?.(template, (name) => {
+    if (!own.includes(name) && own.includes(rename(name))) clash = name;
+    return name;
+  });
+  return clash;
 }
 
 const entryListSchema = z.array(z.looseObject({ name: z.string() })).optional();

@@ -6,8 +6,10 @@ import type { Conflict, ConflictSide } from "@pi-controller/feature/conflicts";
 import type { ProcedureDefinition, Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
 import { MeshError, type Resource } from "@pi-controller/schema";
+import { setTemplate } from "@pi-controller/templates/contract";
 import * as z from "zod";
 import { DEVICE_RESOURCES, mapperOf, SPECS } from "./mappers.ts";
+import { checkTemplate } from "./template-clashes.ts";
 
 /** By procedure: the places of the specs whose type its own schemas leave open. */
 const UNTYPED = new Map<string, z.ZodType>(
@@ -47,6 +49,7 @@ export class DeviceReferences implements ObjectNames {
         if (!this.#names.hasAny()) return procedures.call(definition, input, context);
         const untyped = UNTYPED.get(definition.name);
         return this.#withIds([definition.input, untyped], input, async (withIds) => {
+          if (definition.name === setTemplate.name) checkTemplate(input, this.#names.idOf);
           const output = await procedures.call(definition, withIds, context);
           return this.withNames(untyped, this.withNames(definition.output, output));
         });

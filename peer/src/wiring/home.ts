@@ -31,6 +31,7 @@ import type { TemplatesFeature, TemplatesPorts } from "@pi-controller/templates"
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
 import { DEVICE_RESOURCES } from "../device-references/mappers.ts";
 import { DeviceReferences } from "../device-references/references.ts";
+import { refusalByTemplates } from "../device-references/template-clashes.ts";
 import { type ContextFactory, endGrants, type Member } from "../member/feature-context.ts";
 import { mqttPorts } from "../member/mqtt-ports.ts";
 import { rulesPorts } from "../member/rules-ports.ts";
@@ -84,7 +85,7 @@ export function createHomeFeatures(
     if (kind === "devices") await views.forgetDevice(name);
   };
   const devicesContext = context(manifests.devices);
-  const deviceNames = createDeviceNames(devicesContext, () => devices);
+  const deviceNames = createDeviceNames(devicesContext, () => ({ devices, templates }));
   const devices: DevicesFeature = devicesFeature(devicesContext, {
     deviceNames: deviceNames.names,
     pins,
@@ -169,12 +170,17 @@ export function createHomeFeatures(
 
 function createDeviceNames(
   context: DevicesContext,
-  devices: () => DevicesFeature,
+  users: () => { readonly devices: DevicesFeature; readonly templates: TemplatesFeature },
 ): HomeFeatures["deviceNames"] {
   const feature = deviceNamesFeature(context, {
-    refusalOfName: (id, name) => devices().refusalOfName(id, name),
+    deviceIds: () =>
+      users()
+        .devices.directory.list()
+        .map(({ name }) => name),
+    refusalOfName: (id, name) =>
+      users().devices.refusalOfName(id, name) ?? refusalByTemplates(users().templates.specs(), id, name),
   });
-  const exists = (id: string) => devices().directory.get(id) !== undefined;
+  const exists = (id: string) => users().devices.directory.get(id) !== undefined;
   return { ...feature, references: new DeviceReferences(feature.names, exists) };
 }
 

@@ -127,9 +127,8 @@ export function describeScripts(mesh: SharedMesh): void {
       await succeed("apply -f - --yes", home("VALUE"));
       await told().toBe("on\n1\n");
       await succeed("devices rename plug socket --yes");
-      await told().toBe("on\n1\n1\n");
       await succeed("devices delete socket --yes");
-      await told().toBe("on\n1\n1\n0\n");
+      await told().toBe("on\n1\n0\n");
     });
 
     it("open a lock for a listed card only, and follow a rename and a deletion", async () => {
@@ -157,7 +156,7 @@ rules:
       expect(await succeed("jobs logs sensor-reader")).not.toMatch(/04A3F2B1|11223344/i);
 
       await succeed("devices rename lock latch --yes");
-      await told().toBe("off\non\noff\noff\n");
+      await told().toBe("off\non\noff\n");
       for (const line of ["rules delete unlock", "devices delete reader", "devices delete latch"])
         await succeed(`${line} --yes`);
       await expect

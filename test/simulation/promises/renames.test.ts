@@ -166,6 +166,38 @@ it("a sequence cannot take the name of a renamed device", () =>
     await expect(home.send("POST rules", sequence)).rejects.toThrow("renamed device");
   }));
 
+it("a thermostat rule's device does not appear under the name of a renamed one", () =>
+  inHouse(async () => {
+    await add({ name: "frost-thermostat", kind: "switch", virtual: true });
+    await rename("frost-thermostat", "stove");
+    await home.send("DELETE devices/stove");
+    await add({ name: "old-fan", kind: "switch", gpio: 24 });
+    const thermostat = { sensor: "old-air", output: "old-fan", target: 5 };
+    await home.send("POST rules", { name: "frost", thermostat });
+    await home.until(async () => expect(await names()).toContain("frost-thermostat-2"));
+  }));
+
+const templateWith = (entry: string, watched: string) => ({
+  labels: { role: "none" },
+  devices: [{ name: entry, kind: "switch", gpio: 25 }],
+  rules: [{ name: "lock", while: { device: watched, is: "on" }, block: [entry] }],
+});
+
+it("a template cannot have an entry with the first name of a device that it uses", () =>
+  inHouse(async () => {
+    await rename("old-dry", "leak");
+    await expect(home.send("PUT node-templates/valves", templateWith("old-dry", "leak"))).rejects.toThrow(
+      "first called old-dry",
+    );
+  }));
+
+it("a device cannot take the name of an entry of a template that uses it", () =>
+  inHouse(async () => {
+    await home.send("PUT node-templates/valves", templateWith("guard", "old-dry"));
+    await expect(rename("old-dry", "guard")).rejects.toThrow("has an entry of its own called guard");
+    await rename("old-lamp", "guard");
+  }));
+
 it("rules follow two concurrent renames of a device whose node is off", () =>
   inHouse(async () => {
     await home.shed.powerOff();

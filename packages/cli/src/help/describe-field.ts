@@ -1,4 +1,4 @@
-import { type Field, isTimeField, type ValueType } from "../input/fields.ts";
+import { type Field, isPrompted, isTimeField, type ValueType } from "../input/fields.ts";
 
 /** The field's description from its contract, or else from its type; empty if there is none. */
 export function descriptionOf({ help, type }: Field): string {
@@ -17,12 +17,12 @@ function describeType(type: ValueType): string {
 }
 
 function hintFor(field: Field): string {
-  const { schema, secret, type } = field;
+  const { schema, type } = field;
   if (isTimeField(field) && !schema.safeParse("10m").success)
     return field.flag === "time"
       ? "now, or a date and time"
       : "an age such as 10m, a date, today or yesterday";
-  if (secret === "asked") return "prompted for in the terminal";
+  if (isPrompted(field)) return "prompted for in the terminal";
   if (type.kind === "token") return "looked up if omitted";
   if (type.kind === "entries") return "repeat the flag for more";
   if (type.kind === "list" && type.of.kind === "object") return "one argument for each";

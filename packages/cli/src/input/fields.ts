@@ -162,6 +162,11 @@ export function isNeeded({ isRequired, secret, type }: Field): boolean {
   return isRequired && secret === null && type.kind !== "token";
 }
 
+/** A deprecated password is still accepted as a flag, but has no use. */
+export function isPrompted({ schema, secret }: Field): boolean {
+  return secret === "asked" && schema.meta()?.deprecated !== true;
+}
+
 function fieldsIn(
   shape: z.ZodObject["shape"],
   above: readonly string[] = [],

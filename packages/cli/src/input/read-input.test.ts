@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { confirmKit, restoreBackupPart } from "@pi-controller/backups/contract";
 import { PASSWORD_VARIABLE, UsageError } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
-import { updateDevice } from "@pi-controller/devices/contract";
+import { renameDevice, updateDevice } from "@pi-controller/devices/contract";
 import { reservePin } from "@pi-controller/pins/contract";
 import { nodeIdSchema, passwordSchema } from "@pi-controller/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -47,6 +47,12 @@ async function read(...argv: readonly string[]): Promise<Record<string, unknown>
 }
 
 describe("the input of a procedure", () => {
+  it("accepts the flag of a deprecated password without a prompt", async () => {
+    const typed = { words: ["lamp", "desk"], flags: { password: [true] }, file: undefined };
+    const input = await readInput(fieldsOf(renameDevice), typed, { terminal, names, env: {} });
+    expect(Object.keys(input)).toEqual(["name", "newName"]);
+  });
+
   it("takes a script's password as the key, only where a password can open a backup", async () => {
     const helpers = {
       ...testTerminal({ isInteractive: false }),

@@ -8,7 +8,15 @@ import {
 } from "@pi-controller/cli-kit";
 import { isPinOfNode } from "@pi-controller/pins/cli";
 import { listOf, withStandardMidnight } from "@pi-controller/schema";
-import { type Field, holdsFile, type InputFields, isCommandLine, isNeeded, isSelector } from "./fields.ts";
+import {
+  type Field,
+  holdsFile,
+  type InputFields,
+  isCommandLine,
+  isNeeded,
+  isPrompted,
+  isSelector,
+} from "./fields.ts";
 import { NameOrContent, valueInFile } from "./file-values.ts";
 import { readJson, takesJson } from "./json-value.ts";
 import { isObject, type Names, readField, readFields, readList, readPairs } from "./read-value.ts";
@@ -72,7 +80,7 @@ export async function readInput(
       put(input, field.path, isMerged(field) ? overFile(value, input, field) : value);
     }
   }
-  const secrets = all.filter((field) => field.secret === "asked" && (texts.has(field) || isMissing(field)));
+  const secrets = all.filter((field) => isPrompted(field) && (texts.has(field) || isMissing(field)));
   const toAsk = Object.fromEntries(secrets.map(({ path }) => [path[0], undefined]));
   Object.assign(input, await helpers.beforeSecrets?.({ ...toAsk, ...input }));
   for (const field of secrets) put(input, field.path, await askFor(field, helpers));

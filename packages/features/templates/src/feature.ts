@@ -8,7 +8,9 @@ import { Templates } from "./templates.ts";
 
 export type { TemplatesPorts } from "./ports.ts";
 
-export interface TemplatesFeature extends Feature, Pick<Follower, "catchUp" | "prepare"> {}
+export interface TemplatesFeature extends Feature, Pick<Follower, "catchUp" | "prepare"> {
+  specs(): contract.TemplateSpec[];
+}
 
 /** Devices and rules for all nodes with a label. */
 export function templatesFeature(context: TemplatesContext, ports: TemplatesPorts): TemplatesFeature {
@@ -24,6 +26,7 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
       ...follower.onNodes.procedures,
     ],
     problems: { onRequest: async () => templates.problems() },
+    specs: () => store.all().map(({ spec }) => spec),
     prepare: () => follower.prepare(),
     catchUp: (device) => follower.catchUp(device),
   } satisfies TemplatesFeature);

@@ -50,7 +50,10 @@ export async function rekeyPlanText(
   ]);
   // Never cut to the terminal's width, which could hide the end of a thief's command.
   const itemTable = await tableText(items, [
-    { title: "Carries over", of: ({ id }) => id },
+    {
+      title: "Carries over",
+      of: ({ id, kind, name }) => (id === `${kind}/${name}` ? id : `${id} (now ${name})`),
+    },
     { title: "Details", of: ({ detail }) => detail },
   ]);
   const endingTable = await tableText(

@@ -220,7 +220,9 @@ export type ReplacementResult = z.infer<typeof replacementResultSchema>;
 
 /** Something that carries over when the keys are replaced, unless the admin leaves it out. */
 const rekeyItemSchema = z.object({
-  id: z.string().describe("The kind and the name, such as users/bob"),
+  id: z
+    .string()
+    .describe("The kind and the name, such as users/bob. For a device it has the id, which a rename keeps"),
   kind: z.string(),
   name: z.string(),
   detail: z.string(),

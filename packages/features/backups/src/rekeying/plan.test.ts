@@ -1,6 +1,9 @@
-import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
+import * as z from "zod";
+import { rekeyPlanText } from "../cli/rekeying.ts";
+import type { RekeyPlan } from "../contract/index.ts";
 import { contentOf, type MeshContent } from "../format/mesh-content.ts";
 import { type TargetsPartComponents, targetsBackupPart } from "../targets/backup-part.ts";
 import { contentItems, partRemarks, staysBehind } from "./plan.ts";
@@ -33,4 +36,20 @@ it("leaves behind only the settings of nodes that do not move", () => {
     "firewall/stolen",
     "backup-targets/shed-2:/mnt/usb",
   ]);
+});
+
+it("lists a renamed device under its present name", async () => {
+  const devices: BackupPart = {
+    name: "devices",
+    description: "Devices",
+    schema: z.unknown(),
+    save: () => undefined,
+    compare: () => ({ names: ["lamp"], differences: [] }),
+    shownNameOf: () => "desk",
+  };
+  const content = contentOf({ devices: [] }, {} as MeshContent["backups"]);
+  const items = await contentItems([devices], content, {} as PartRestoreRequest);
+  expect(items).toMatchObject([{ id: "devices/lamp", name: "desk" }]);
+  const plan = { effects: [], ending: [], items, nodes: [] } as unknown as RekeyPlan;
+  expect(await rekeyPlanText(plan, undefined)).toContain("devices/lamp (now desk)");
 });

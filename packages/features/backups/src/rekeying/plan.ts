@@ -85,7 +85,11 @@ export async function contentItems(
     if (saved[part.name] === undefined || UNLISTED_PARTS.includes(part.name)) continue;
     const data = part.schema.parse(saved[part.name]);
     const { names } = await part.compare(data, request);
-    for (const name of new Set(names)) items.push(item(part.name, name, part.summarize?.(data, name)));
+    for (const name of new Set(names))
+      items.push({
+        ...item(part.name, name, part.summarize?.(data, name)),
+        name: part.shownNameOf?.(name) ?? name,
+      });
   }
   return items;
 }

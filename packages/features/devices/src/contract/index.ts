@@ -182,7 +182,7 @@ export const renameDevice = procedure({
     newName: dnsLabelSchema.describe("Its new name"),
     node: whichNode,
     secrets: secrets.describe(NOT_NEEDED),
-    password: passwordSchema.optional().describe(NOT_NEEDED),
+    password: passwordSchema.optional().meta({ description: NOT_NEEDED, deprecated: true }),
     allowPending: allowPending.describe(NOT_NEEDED),
   }),
   output: deviceSchema,

@@ -10,7 +10,7 @@ import type { DevicesContext } from "../ports.ts";
 import { type DeviceRecord, devicesCollection } from "../records.ts";
 import type { RuleDefinitions } from "../rule-definitions.ts";
 
-export interface RuleDevicesComponents extends Pick<DevicesContext, "documents"> {
+export interface RuleDevicesComponents extends Pick<DevicesContext, "documents" | "names"> {
   readonly catalog: Pick<DeviceCatalog, "all" | "find" | "observe" | "refresh">;
   readonly ruleDefinitions: Pick<RuleDefinitions, "onDefined" | "rules" | "sequences">;
   /** The devices in this node's file. */
@@ -114,14 +114,17 @@ export class RuleDevices {
   }
 
   #recordOf(rule: ThermostatRule, others: readonly DeviceRecord[]): DeviceRecord {
-    const { catalog } = this.#components;
+    const { catalog, names } = this.#components;
     const id = idOf(rule.name);
     const known = this.#find(id);
     const { channel, output, sensor } = rule.settings;
     const settings = ruleDeviceSettings(rule, catalog.find(output)?.info.room);
     const measured = channelOf(catalog.find(sensor)?.info, channel, "thermostat") ?? known?.channels[1];
+    // With the id of a renamed device, it would appear under that device's name.
     const isFree = (name: string) =>
-      !others.some((each) => each.name === name) && !this.#isTaken(name, rule.name);
+      names.nameOf(name) === name &&
+      !others.some((each) => each.name === name) &&
+      !this.#isTaken(name, rule.name);
     const name = known !== undefined && isFree(known.name) ? known.name : ruleDeviceName(rule.name, isFree);
     return revised(known, { id, name, ...thermostatPlan(settings, measured), definedByRule: rule.name });
   }

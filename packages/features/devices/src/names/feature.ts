@@ -3,7 +3,7 @@ import type { Feature } from "@pi-controller/feature";
 import { type ResourceContext, ResourceStore, withResources } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
 import { defineResource } from "@pi-controller/procedures/resource";
-import { dnsLabelSchema, type MeshError } from "@pi-controller/schema";
+import { dnsLabelSchema, MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { type NameRecord, type NameTable, nameTable } from "./table.ts";
 
@@ -37,6 +37,8 @@ export interface EditableNames extends DeviceNames {
 export interface DeviceNamesPorts {
   /** Why the device with this id cannot have a name. */
   readonly refusalOfName: (id: string, name: string) => MeshError | undefined;
+  /** The ids of the devices that exist. */
+  readonly deviceIds: () => readonly string[];
 }
 
 export interface DeviceNamesFeature extends Feature {
@@ -45,7 +47,7 @@ export interface DeviceNamesFeature extends Feature {
 
 export function deviceNamesFeature(
   context: ResourceContext,
-  { refusalOfName }: DeviceNamesPorts,
+  { deviceIds, refusalOfName }: DeviceNamesPorts,
 ): DeviceNamesFeature {
   const store: ResourceStore<NameRecord> = new ResourceStore<NameRecord>(context, deviceNames, {
     // A rename takes one name away, and adds another.
@@ -55,11 +57,12 @@ export function deviceNamesFeature(
       { verb: "create", resource: "devices" },
     ],
     check: (record, _before, call) => (call.isCarriedOver === true ? record : admit(record)),
+    checkDeletion,
     // A recovery brings back all names of one moment, which cannot clash once they are all there.
     restorable: (record, backup) =>
       (backup?.occasion === undefined && refusalOfName(record.device, record.name)?.message) || record,
     describe: ({ device, name }) => `Renaming of the device ${device} to ${name}`,
-    backup: { labelOf: ({ name }) => name, stepTitle: "Restore the name of" },
+    backup: { shownNameOf: (id) => read().table.nameOf(id), stepTitle: "Restore the name of" },
   });
   let current: { readonly table: NameTable; readonly hasAny: boolean } | undefined;
   store.observe(() => {
@@ -81,6 +84,20 @@ export function deviceNamesFeature(
     const rivals = records().filter((other) => other.name === name && other.device !== device);
     if (rivals.length === 0) return { device, name };
     return { device, name, rank: Math.max(...rivals.map(({ rank = 0 }) => rank)) + 1 };
+  }
+
+  /** Only a review deletes a record. That takes one rename back, and must not hand a name from one device to another. */
+  function checkDeletion({ device }: NameRecord): void {
+    const [before, after] = [read().table, nameTable(records().filter((each) => each.device !== device))];
+    const affected = deviceIds().filter((id) => after.nameOf(id) !== before.nameOf(id));
+    const other = affected.find((id) => id !== device);
+    if (other !== undefined)
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `Without this rename, the device ${before.nameOf(other)} would lose its name. Keep it, and rename the devices as they should be`,
+      );
+    const refusal = affected.includes(device) ? refusalOfName(device, after.nameOf(device)) : undefined;
+    if (refusal !== undefined) throw refusal;
   }
 
   const { procedures = [], ...feature } = withResources([store], {});

@@ -4,7 +4,7 @@ import { instantOf, timeZoneOrUtc, utcOffsetMs } from "@pi-controller/runtime";
 import { DAY_MS, fieldError, MeshError } from "@pi-controller/schema";
 import type * as z from "zod";
 import { correctDay } from "./contract/index.ts";
-import { type HandlerComponents, nodeOf, nameIn } from "./handlers.ts";
+import { type HandlerComponents, nameIn, nodeOf } from "./handlers.ts";
 import { DAYS_KEPT } from "./period.ts";
 
 interface Components extends HandlerComponents {

@@ -46,10 +46,7 @@ export class RuntimeStore {
   accept(runtime: RuntimeValues, actor: Actor): void {
     const { id, name } = this.#record;
     if (actor.type === "rule" && this.isHeld)
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `${this.#names.nameOf(name)} cannot be set: ${HELD}`,
-      );
+      throw new MeshError("FAILED_PRECONDITION", `${this.#names.nameOf(name)} cannot be set: ${HELD}`);
     this.#wasOperated ||= actor.type !== "rule";
     const { isHeld: _isHeld, ...others } = this.#saved.get(id);
     this.#saved.set(id, { ...others, runtime });

@@ -12,7 +12,11 @@ const devices = [
   }),
   recordOf(virtualSwitch, { name: "heater" }),
 ].map((record) => infoOf(record, "a"));
-const directory = { nameOf: (id: string) => id, list: () => devices, get: (name: string) => devices.find((each) => each.name === name) };
+const directory = {
+  nameOf: (id: string) => id,
+  list: () => devices,
+  get: (name: string) => devices.find((each) => each.name === name),
+};
 const faultWith = (settings: Partial<DeviceSettings>) =>
   faultOf(directory, recordOf({ ...thermostat, ...settings }, { channels: [temperature] }), "a");
 

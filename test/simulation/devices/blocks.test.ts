@@ -163,6 +163,16 @@ describe("a block", () => {
     expect(isOn(home)).toBe(false);
   });
 
+  it("applies once a new unit of its sensor has suspended its rule", async () => {
+    const home = await homeWith();
+    await home.set("pump", "on");
+    const calibration = { temperature: { scale: 1.8, offset: 32, unit: "°F" } };
+    await home.call(updateDevice, { name: "air", calibration });
+    await home.run(100);
+    expect(isOn(home)).toBe(false);
+    await expect(home.set("pump", "on")).rejects.toThrow("blocked by rule guard, which is suspended");
+  });
+
   it("applies on each node of its outputs", async () => {
     const home = await homeWith({}, {}, 2);
     await home.add("far", { kind: "switch", gpio: 17 }, 1);

@@ -81,6 +81,8 @@ export class Blocker {
 
   stop(): void {
     this.#ending.cancel();
+    // The device change that suspends the rule still reaches `reword`, which must not replace the suspended rule's block.
+    this.#declared = undefined;
   }
 
   activity(): string | undefined {

@@ -1,6 +1,5 @@
 import { canonicalJson } from "@pi-controller/document";
 import {
-  briefly,
   countDown,
   type Delivery,
   type DeliveryOptions,
@@ -23,6 +22,7 @@ import {
   targetsOf,
 } from "./change.ts";
 import { placeProblems } from "./check-condition.ts";
+import { checkDeletion } from "./check-deletion.ts";
 import { checkFailsSafe, checkFormulas, checkRule } from "./check-rule.ts";
 import {
   type ChangedRule,
@@ -55,7 +55,7 @@ import {
   type PlacedSpec,
   withoutPlacement,
 } from "./published.ts";
-import { demandEffects, deviceOfRule } from "./rights.ts";
+import { demandEffects, deviceOfRule, mayDeleteWithoutGrants } from "./rights.ts";
 import { requireMeshRoom } from "./room.ts";
 import type { RuleChanges } from "./rule-changes.ts";
 import { divide, nodesWatchedBy } from "./shares.ts";
@@ -186,7 +186,15 @@ export class Editor {
     const mayWaitFor = (node: NodeId) => allowPending || absentNodes.includes(node);
     const delivery = this.#delivery(state, undefined, rest(), { absentNodes, mayWaitFor });
     await delivery.check();
-    if (delivery.absent.size === 0) await this.#requireOneToDelete(state, rest());
+    const isCertain = delivery.absent.size === 0 && (await checkDeletion(this.#components, state, rest()));
+    const end = async (): Promise<void> => {
+      await endGrants?.("rules", name, deleterByName(call, "rules"));
+      if (device !== undefined) await endGrants?.("devices", device);
+    };
+    // Grants end first, so that a crash cannot leave them behind, unless the deletion could then fail.
+    const endsFirst =
+      isCertain && copies.every(({ spec }) => mayDeleteWithoutGrants(this.#components, call.requester, spec));
+    if (endsFirst) await end();
     const deleteOne = (node: NodeId) => deleteAt(this.#components, { name, node }, call).then(() => null);
     const isStored = await delivery.store().then(
       () => true,
@@ -196,8 +204,7 @@ export class Editor {
       if (isStored) await delivery.send();
     } finally {
       // A stored deletion takes effect sooner or later, even if a node has failed.
-      await endGrants?.("rules", name, deleterByName(call, "rules"));
-      if (device !== undefined) await endGrants?.("devices", device);
+      if (!endsFirst) await end();
     }
   }
 
@@ -258,19 +265,6 @@ export class Editor {
       "FAILED_PRECONDITION",
       `The earlier version of ${name} uses ${missing}, which was renamed or deleted. Undo that change of the device, or save the rule as it should be`,
     );
-  }
-
-  /** A stored deletion takes effect sooner or later, so there must be none that all nodes refuse. @throws MeshError as the first node */
-  async #requireOneToDelete({ name, running, waiting }: RuleState, call: CallContext): Promise<void> {
-    // `Delivery.check` has asked a rule's only node, and only an edit replaces a pending change.
-    if (running.length <= 1 || waiting.length > 0) return;
-    const checks = running.map(({ node }) =>
-      this.#components.calls.call(messages.checkDeleteAtNode, { node, name }, briefly(call)),
-    );
-    await Promise.any(checks).catch(({ errors }: AggregateError) => {
-      // A node that is merely slow will apply the deletion.
-      if (!errors.some((error) => hasCode(error, "DEADLINE_EXCEEDED"))) throw errors[0];
-    });
   }
 
   /** Those of a rule's nodes that are down or do not answer. */

@@ -45,6 +45,22 @@ export function demandTakeOver(
   for (const access of rightsToChange(spec, components.rights)) demand(requester, access);
 }
 
+/** Whether the user could still delete a rule once the grants that name it or its thermostat have ended. */
+export function mayDeleteWithoutGrants(
+  components: Components,
+  requester: Requester,
+  before: RuleSpec,
+): boolean {
+  const names = [before.name, deviceOfRule(components, before.name)];
+  const needed: Access[] = [
+    { verb: "delete", resource: "rules", name: before.name },
+    ...rightsFor(components, requester, { before }),
+  ];
+  return needed.every(
+    ({ name, ...unnamed }) => !names.includes(name) || requester.refusal(unnamed) === undefined,
+  );
+}
+
 /**
  * An author who cannot lift blocks may still take back their own. Any other author needs that right in this very request, so
  * that an admin's limited token cannot end the admin's blocks.

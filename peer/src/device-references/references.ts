@@ -2,6 +2,7 @@
 // so a right is always checked for the id that the handler gets.
 import type { ObjectNames } from "@pi-controller/access";
 import type { DeviceNames, Rename } from "@pi-controller/device-model";
+import { renameDevice } from "@pi-controller/devices/contract";
 import type { Conflict, ConflictSide } from "@pi-controller/feature/conflicts";
 import type { ProcedureDefinition, Procedures } from "@pi-controller/procedures";
 import type { DownloadImplementation } from "@pi-controller/procedures/download";
@@ -46,7 +47,9 @@ export class DeviceReferences implements ObjectNames {
   translateCalls(procedures: Pick<Procedures, "call">): Pick<Procedures, "call"> {
     return {
       call: (definition, input, context) => {
-        if (!this.#names.hasAny()) return procedures.call(definition, input, context);
+        // The answer to a mesh's first rename already needs the new name.
+        if (!this.#names.hasAny() && definition.name !== renameDevice.name)
+          return procedures.call(definition, input, context);
         const untyped = UNTYPED.get(definition.name);
         return this.#withIds([definition.input, untyped], input, async (withIds) => {
           if (definition.name === setTemplate.name) checkTemplate(input, this.#names.idOf);

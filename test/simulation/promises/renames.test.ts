@@ -93,6 +93,11 @@ it("a rename touches no pin, restarts no rule, and leaves no mark in a device's 
     await expect(switchOn("pump")).rejects.toThrow("pump is blocked by rule dry-run");
   }));
 
+it("the first rename in a mesh answers with the new name", () =>
+  inHouse(async () => {
+    expect((await rename("old-lamp", "lamp")).name).toBe("lamp");
+  }));
+
 it("no answer has the old name of a renamed device, except on MQTT and in past outcomes", () =>
   inHouse(async () => {
     const rules = [{ verbs: ["get"], resources: ["devices"], names: ["old-lamp"] }];

@@ -85,11 +85,21 @@ function overrideAt({ override }: Climate, wallMs: number): number | "off" | und
   return wallMs < override.untilWallMs ? override.target : undefined;
 }
 
-/** An override that has ended does not come back when the clock does. */
-export function forgetEndedOverride(state: NodeState): void {
+/** An override that has ended does not come back when the clock does. A jump that the thermostat never noticed ends nothing. */
+export function forgetEndedOverride(state: NodeState, either: Either): void {
   const { climate } = state;
   if (climate === undefined || overrideAt(climate, wallTimeOf(state)) !== undefined) return;
+  if (isEndedOnlyByRecentJump(state, climate) && either()) return;
   dropOverride(climate);
+}
+
+/** Whether the override is older than a jump that may not have been noticed yet, and would still run without that jump. */
+function isEndedOnlyByRecentJump({ nowMs, oldClock }: NodeState, climate: Climate): boolean {
+  const { override } = climate;
+  if (override === undefined || oldClock === undefined || nowMs >= oldClock.untilMs) return false;
+  return (
+    override.givenAtMs < oldClock.jumpedAtMs && overrideAt(climate, nowMs + oldClock.offsetMs) !== undefined
+  );
 }
 
 function dropOverride(climate: Climate): void {
@@ -151,7 +161,14 @@ export function commandClimate(state: NodeState, { forSeconds, value }: ClimateC
   const override = (target: number | "off"): void => {
     const lastingMs = periodOf(climate, wallMs, clock)?.untilWallMs ?? wallMs + OVERRIDE_MS;
     const untilWallMs = forSeconds === undefined ? lastingMs : wallMs + 1_000 * forSeconds;
-    climate.override = { target, sinceWallMs: wallMs, untilWallMs, overruled, ended: [] };
+    climate.override = {
+      target,
+      givenAtMs: state.nowMs,
+      sinceWallMs: wallMs,
+      untilWallMs,
+      overruled,
+      ended: [],
+    };
   };
   Object.assign(climate, { isHeld: false, savedOverride: undefined });
   if (value === "on" && targetOf(state, climate) !== "off") return;

@@ -189,9 +189,9 @@ function apply(state: NodeState, event: NodeEvent, either: Either): void {
       break;
     case "clock":
       for (const rule of runningRules(state)) settlePause(state, rule);
-      forgetEndedOverride(state);
+      forgetEndedOverride(state, either);
       if (!event.isKnown) noteLastTarget(state, either);
-      state.oldClock = { ...state.clock, untilMs: state.nowMs + NOTICE_JUMP_MS };
+      state.oldClock = { ...state.clock, jumpedAtMs: state.nowMs, untilMs: state.nowMs + NOTICE_JUMP_MS };
       state.clock = event;
       state.clockCheckAtMs = state.nowMs + NOTICE_JUMP_MS;
       break;

@@ -327,6 +327,7 @@ export interface Cover extends Protected {
 
 interface TargetOverride {
   readonly target: number | "off";
+  readonly givenAtMs: number;
   readonly sinceWallMs: number;
   readonly untilWallMs: number;
   /** The standing rules that it overrules, and those that have ended since the node started. */
@@ -403,7 +404,7 @@ export interface NodeState {
   graceEndsAtMs: number;
   clock: NodeClock;
   /** The clock before a jump, until a thermostat must have noticed that. */
-  oldClock?: (NodeClock & { readonly untilMs: number }) | undefined;
+  oldClock?: (NodeClock & { readonly jumpedAtMs: number; readonly untilMs: number }) | undefined;
   /** Set after a jump of the clock: the latest moment for the node to notice which times are due. */
   clockCheckAtMs?: number | undefined;
   users: readonly string[];

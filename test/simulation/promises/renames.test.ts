@@ -98,6 +98,22 @@ it("the first rename in a mesh answers with the new name", () =>
     expect((await rename("old-lamp", "lamp")).name).toBe("lamp");
   }));
 
+it("a rename does not begin the fallback of a suspended rule again", () =>
+  inHouse(async () => {
+    await add({ name: "fan", kind: "switch", gpio: 24 });
+    await home.send("DELETE devices/old-room");
+    const when = { type: "reading", device: "old-air", channel: "temperature", above: 60 };
+    const actions = [{ type: "set", device: "fan", value: "on" }];
+    await home.send("POST rules", { name: "cool", when, actions, onStale: "on" });
+    const calibration = { temperature: { scale: 1.8, offset: 32, unit: "°F" } };
+    await home.send("PATCH devices/old-air", { calibration });
+    await expectOn("fan");
+    await home.send("POST devices/fan/state", { value: "off" });
+    await rename("old-air", "air");
+    await home.wait(5_000);
+    expect(await home.send("GET devices/fan")).toMatchObject({ state: { values: { on: 0 } } });
+  }));
+
 it("no answer has the old name of a renamed device, except on MQTT and in past outcomes", () =>
   inHouse(async () => {
     const rules = [{ verbs: ["get"], resources: ["devices"], names: ["old-lamp"] }];

@@ -129,7 +129,8 @@ export class StandingRule implements RunningRule {
 
   activity(): string | undefined {
     const tripped = this.#onlyBlocked().find((output) => this.#tripOf(output)?.rule === this.#spec.name);
-    if (tripped !== undefined) return `Tripped: ${tripped} stays off until it is reset`;
+    if (tripped !== undefined)
+      return `Tripped: ${this.#components.devices.nameOf(tripped)} stays off until it is reset`;
     return this.#blocker?.activity() ?? this.#outputActivity() ?? this.#alarm?.activity();
   }
 

@@ -165,12 +165,9 @@ export class LocalRule {
   onDevicesChanged(): void {
     if (!this.record.spec.enabled || this.#isWaiting) return;
     const suspension = this.#findSuspension();
-    const isSame =
-      suspension === undefined
-        ? this.#running !== undefined
-        : suspension.problem === this.#suspension?.problem;
-    if (isSame) return;
-    this.#halt();
+    if (suspension ? suspension.problem === this.#suspension?.problem : this.#running !== undefined) return;
+    // A new text alone, as after a rename, must not begin the fallback again.
+    if (suspension === undefined || this.#suspension === undefined) this.#halt();
     this.#suspension = suspension;
     const isSuspended = suspension === undefined ? undefined : true;
     if (isSuspended !== this.record.isSuspended) this.#components.save(true);

@@ -11,9 +11,10 @@ import { manifest } from "@pi-controller/clusters/manifest";
 import { type K3sClient, type K3sFiles, k3sActions } from "@pi-controller/clusters/root";
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import { MemoryEdits, memoryState, TestSignatures } from "@pi-controller/feature/testing";
+import { MemoryEdits, memoryState, TestRecoveryKeys, TestSignatures } from "@pi-controller/feature/testing";
 import { type Host, hostActions } from "@pi-controller/hosts";
 import { SimulatedMachine } from "@pi-controller/hosts/simulated";
+import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import type { OperationPlan, Operations, OperationView } from "@pi-controller/operations";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import {
@@ -245,6 +246,8 @@ export class PlayedMesh {
       network: this.#networkAt(node),
       signatures: users.forNode(),
       ownEdits: new MemoryEdits(),
+      recoveryKeys: new TestRecoveryKeys(),
+      signer: simulatedSigner(node),
       membership: { observe: () => () => {} },
       evidence: { verify: async () => admin.requester },
       trust: this.#trust,

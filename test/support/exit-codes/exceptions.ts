@@ -40,6 +40,7 @@ const EXCEPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
     /^bad answer: pins \S+ \.(unsaved|unprotected)$/,
     "The stop is in force on every output that can be stopped",
   ],
+  [/^bad answer: security signatures plan-removal \.unlisted$/, "No node ever fills that list"],
   [/^bad answer: operations get /, "Scripts poll it, and read the state from its output"],
   [/^bad answer: rules \w+ \.status=failing$/, "The rule runs, and may only be waiting for a sensor"],
   [

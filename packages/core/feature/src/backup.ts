@@ -122,6 +122,8 @@ export interface PartRestoreRequest {
   readonly mustBeWhole?: boolean;
   /** Undefined for a partial restore. After `new-keys` and `old-card`, the machines still have their data. */
   readonly occasion?: "restore" | "replacement" | "new-keys" | "old-card" | undefined;
+  /** Set in a trial restore, in which one peer stands for all nodes. */
+  readonly isTrial?: boolean;
   /** Whether somebody else may have the old cards. */
   readonly stolen?: boolean;
   /** The key of the emergency kit that opens the backup, or the admin's key that stands in for it. It must never be stored. */

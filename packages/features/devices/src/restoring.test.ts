@@ -127,7 +127,7 @@ it("does not move a device that has a command", async () => {
 });
 
 /** Plans to restore switches by name and pin on a node that has the device `fan` on GPIO17. This mesh has no pins to apply that. */
-async function planBesideFan(gpios: Record<string, number>) {
+async function planBesideFan(gpios: Record<string, number>, isTrial = false) {
   const home = await DeviceMesh.start({}, { nodes: 2 });
   const fan = recordOf({ kind: "switch", gpio: 17 }, { name: "fan", resource: "GPIO17" });
   await home.mesh.run(home.mesh.node("b").documents.own.collection(devicesCollection).put("fan", fan));
@@ -137,6 +137,7 @@ async function planBesideFan(gpios: Record<string, number>) {
   );
   const { differences } = await partOf(home).compare(saved, {
     successorOf: () => home.id("b"),
+    isTrial,
   } as unknown as Request);
   return differences.map((each) => ("problem" in each ? each.problem : "possible"));
 }
@@ -147,6 +148,10 @@ it("says in the plan which pins the new node uses, now or after earlier steps", 
     "possible",
     "On b, GPIO18 is used by the device lamp. Move or delete that device first",
   ]);
+});
+
+it("sees no clash in a trial restore, which puts all nodes' devices on one peer", async () => {
+  expect(await planBesideFan({ lamp: 18, pump: 18 }, true)).toEqual(["possible", "possible"]);
 });
 
 it("sees no clash with a pin that the restore frees", async () => {

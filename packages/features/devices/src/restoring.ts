@@ -176,7 +176,8 @@ async function differenceOf(
     const problem = `Its node is not in the mesh. Run pictl backups replace-node ${nodeName} NEW-NODE or, if that does not know it, give a node that name. Then try again`;
     return { name, change: "Create the device", problem };
   }
-  const clash = await wire(components, saved, node, wired);
+  // In a trial, the devices of different nodes share one header.
+  const clash = request.isTrial === true ? undefined : await wire(components, saved, node, wired);
   const device = { ...settings, name, node };
   // A backup has what each node has published, so it must not get a command signed. The public procedures would sign it.
   const hasCommand = settings.command !== undefined;

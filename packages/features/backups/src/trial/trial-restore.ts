@@ -57,6 +57,7 @@ async function outcomeOf(components: Components, content: RestoreContent | undef
     suspended: layer.suspended,
     successorOf: () => nodes.self,
     occasion: "restore",
+    isTrial: true,
     mustBeWhole: true,
   });
   return verdictOf(findings);

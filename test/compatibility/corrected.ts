@@ -54,6 +54,13 @@ export function withoutRestoreToken(ask: string, body: unknown): unknown {
   return { ...(body as object), items: items.filter(({ name }) => name !== "Restore from a backup") };
 }
 
+/** Backups have gained a part since the latest release. Programs choose parts by name. */
+export function withoutNewParts(ask: string, body: unknown): unknown {
+  const { parts } = (body ?? {}) as { readonly parts?: readonly { readonly name: string }[] };
+  if (ask !== "GET /api/v2/backups" || parts === undefined) return body;
+  return { ...(body as object), parts: parts.filter(({ name }) => name !== "device-names") };
+}
+
 /** The SDK answered a filter by an unknown device with an empty list. It now passes on the API's error, which the manual describes. */
 const UNKNOWN_FILTER = /^GET \/api\/v2\/rules\?device=/;
 

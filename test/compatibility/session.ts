@@ -4,7 +4,7 @@ import { stepAt, totpCode } from "@pi-controller/trust/totp";
 import { WebSocket } from "ws";
 import { type Cleanup, PeerProcess, type PeerProcessOptions } from "../support/peer-process.ts";
 import { waitFor } from "../support/wait.ts";
-import { withoutRestoreToken } from "./corrected.ts";
+import { withoutNewParts, withoutRestoreToken } from "./corrected.ts";
 import { callGrpc } from "./grpc.ts";
 import { differences, fill, type Names } from "./match.ts";
 import type { StartedPeers } from "./start-peers.ts";
@@ -174,7 +174,12 @@ export class Player {
       headers: Object.fromEntries(headers) as Record<string, string>,
       ...(text === ""
         ? {}
-        : { body: withoutRestoreToken(step.ask, readBody(text, answer.headers.get("content-type") ?? "")) }),
+        : {
+            body: withoutNewParts(
+              step.ask,
+              withoutRestoreToken(step.ask, readBody(text, answer.headers.get("content-type") ?? "")),
+            ),
+          }),
     };
   }
 

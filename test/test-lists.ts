@@ -94,7 +94,7 @@ export const smokeTests: readonly string[] = [
   ...within("packages/features/upgrades/src/", ["contract/", "updates/"]),
   "packages/features/templates/",
   "packages/features/views/",
-  ...within("packages/features/workloads/src/", ["health/", "logs/", "quotas/"]),
+  ...within("packages/features/workloads/src/", ["contract/", "health/", "logs/"]),
   ...within("peer/src/", ["card/", "config/", "member/", "network/"]),
   ...within("ui/src/", [
     "apps/",

@@ -98,8 +98,8 @@ it("offers a block in place of a rule that keeps something off", async () => {
 });
 
 it("warns in a dry run of a rule that outlasts its output's time limit", async () => {
-  const late = "name: late, while: { device: pump, is: on, for: 2h }, alert: { title: Late }";
-  expect(await notesOf(DEVICES, home(late))).toMatch(/rule late \(line 8\): .* pump goes off after 1 hour/);
+  const late = "name: late, when: { device: float, to: open }, actions: [{ set: pump, value: on, for: 2h }]";
+  expect(await notesOf(DEVICES, home(late))).toMatch(/rule late \(line 8\): .*longest time on is 1 hour/);
 });
 
 it.each([

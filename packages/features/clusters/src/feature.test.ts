@@ -34,6 +34,7 @@ it("rechecks the machine five seconds after start-up if drift was recorded", asy
     host: { facts },
     roster: { observe: () => () => {} },
     membership: { observe: () => () => {} },
+    recoveryKeys: { observe: () => () => {} },
     caughtUp: Promise.resolve(),
     state: memoryState(manifest),
     rootClient: () => ({}),

@@ -21,9 +21,10 @@ interface Listing {
 export async function violationsAfter(home: Home, edits: readonly Edit[]): Promise<string[]> {
   const [listing, ...others] = (await Promise.all(home.pis.map(listingAt))) as [Listing, ...Listing[]];
   const { heldPins, resources } = listing;
-  const differences = others.flatMap((other) => [
-    ...new Set(texts(resources)).symmetricDifference(new Set(texts(other.resources))),
-  ]);
+  const differences = others.flatMap((other) => {
+    const [first, second] = [texts(resources), texts(other.resources)];
+    return [...first, ...second].filter((text) => !first.includes(text) || !second.includes(text));
+  });
   return [
     ...differences.map((text) => `not on every node: ${text}`),
     ...repeated(resources.map(([key]) => key)).map((key) => `twice: ${key}`),

@@ -353,6 +353,8 @@ describe("applying a template", () => {
   it("shows which instances the owner has edited, until they match again", async () => {
     const { bench, mesh, save, states } = await startWith({ devices, rules });
     bench("b").edited.add("b-hot");
+    await mesh.restart("b");
+    expect(await states()).toEqual(["b edited"]);
     expect((await save()).nodes).toMatchObject([{ state: "edited", edited: ["b-hot"] }]);
     bench("b").edited.clear();
     await mesh.restart("b");

@@ -128,7 +128,14 @@ export class Templates {
     endDryRun(call);
     // The labels come first, or a node would stop its outputs until they have arrived.
     await this.#confirm(confirmed, call);
-    await this.store.edit(name, update, call, { isRenewed: true });
+    await this.store.edit(name, update, call, this.#isSettled(name, call) ? {} : { isRenewed: true });
+  }
+
+  /** Whether saving it unchanged would neither give its rules a new author nor have a node try again. It then keeps its revision. */
+  #isSettled(name: string, { requester }: CallContext): boolean {
+    const { onNodes } = this.follower;
+    const wanted = onNodes.wanted(name);
+    return wanted?.edit.changedBy === requester.userName && onNodes.waitingFor(wanted).length === 0;
   }
 
   async #checked(request: TemplateSpec, { requester }: CallContext): Promise<TemplateSpec> {

@@ -74,7 +74,9 @@ const withPassword = (env: NodeJS.ProcessEnv = {}) => ({
 });
 
 it("has a section for every kind, and for users, roles and tokens", () => {
-  const keys = [...kinds.map(sectionKeyOf), "users", "roles", "apiTokens"];
+  // Node templates keep the name under which their section was released.
+  const sections = kinds.map((kind) => (kind.kind === "node-templates" ? "templates" : sectionKeyOf(kind)));
+  const keys = [...sections, "users", "roles", "apiTokens"];
   expect(keys.filter((key) => !new RegExp(`^${key}:`, "m").test(exported))).toEqual([]);
 });
 
@@ -141,6 +143,7 @@ it("leaves no change in the audit log after a dry run", async () => {
   const audited = async () => (await pictl(["security", "audit", "list", "-o", "json"])).printed;
   await expect.poll(audited).toContain("saved");
   expect(await audited()).not.toContain("tried");
+  await scene.send("DELETE", "flags/saved");
 });
 
 it("creates a channel only with its destination", async () => {

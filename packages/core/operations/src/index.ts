@@ -3,6 +3,7 @@ export * from "./contract/index.ts";
 export type { OperationsOptions } from "./coordinator/operation-runner.ts";
 export { createOperations, defaultOperationsOptions } from "./create-operations.ts";
 export { OperationStore } from "./operation-store.ts";
+export { batchesOf, concurrently, inBatches, oneAtATime, type Step } from "./rollout.ts";
 export {
   asStepFailure,
   oneOf,

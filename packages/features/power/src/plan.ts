@@ -1,7 +1,7 @@
-import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import { type OperationPlan, oneAtATime, type Step } from "@pi-controller/operations";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { POWER_SUBJECT, type PowerAction, type PowerPlan } from "./contract/index.ts";
-import type { ClustersPort, Step } from "./ports.ts";
+import type { ClustersPort } from "./ports.ts";
 import type { SkippedNode, Survey } from "./survey.ts";
 
 export interface PlanOptions extends Survey {
@@ -85,15 +85,11 @@ export function toOperation({ action, remarks, skipped, steps, title }: Plan): O
       `All selected nodes are skipped. ${describeSkipped(skipped).join(" ")}`,
     );
   }
-  const chained = steps.map((step, index): PlannedStep => {
-    const previous = steps[index - 1];
-    return { ...step, after: previous === undefined ? [] : [previous.id] };
-  });
   return {
     kind: `power.${action}`,
     title,
     subject: { type: "mesh", id: POWER_SUBJECT },
-    steps: chained,
+    steps: oneAtATime(steps),
     // These are the limits of an operation's record.
     remarks: [...remarks, ...describeSkipped(skipped)].slice(0, 200).map((remark) => remark.slice(0, 500)),
     access: { verb: "create", resource: "power" },

@@ -1,5 +1,5 @@
 // This feature's dependencies on other features. The peer connects them in `peer/src/wiring`.
-import type { PlannedStep } from "@pi-controller/operations";
+import type { Step } from "@pi-controller/operations";
 import type { CallAudit, CallContext, Requester } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
 import type { PowerAction } from "./contract/index.ts";
@@ -76,4 +76,3 @@ export interface ClusterSteps {
 }
 
 /** A step whose place in the plan is not decided yet. */
-export type Step = Omit<PlannedStep, "after">;

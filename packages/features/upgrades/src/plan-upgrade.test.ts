@@ -63,17 +63,14 @@ describe("an upgrade plan", () => {
     const { steps } = plan([nodeOf("a"), nodeOf("b", { architecture: "amd64" }), nodeOf("c")]);
     expect(steps.map(({ id, node, after }) => [id, node, after])).toEqual([
       ["fetch.1", "node-b", []],
-      ["install.1", "node-b", ["fetch.1", "fetch.2", "fetch.3"]],
       ["fetch.2", "node-c", []],
-      ["install.2", "node-c", ["install.1"]],
       ["fetch.3", "node-a", []],
+      ["install.1", "node-b", ["fetch.1", "fetch.2", "fetch.3"]],
+      ["install.2", "node-c", ["install.1"]],
       ["install.3", "node-a", ["install.2"]],
     ]);
-    expect(steps.map(({ input }) => input)).toMatchObject([
-      { sha256: "amd64 1.2.0" },
-      { sha256: "amd64 1.2.0" },
-      ...["node-c", "node-c", "node-a", "node-a"].map(() => ({ sha256: "arm64 1.2.0" })),
-    ]);
+    const files = ["amd64 1.2.0", "arm64 1.2.0", "arm64 1.2.0"].map((sha256) => ({ sha256 }));
+    expect(steps.map(({ input }) => input)).toMatchObject([...files, ...files]);
   });
 
   it("skips nodes that are down, up to date or not upgradable", () => {

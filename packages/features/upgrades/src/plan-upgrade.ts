@@ -1,5 +1,11 @@
 import { comparePackageVersions } from "@pi-controller/hosts/package";
-import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import {
+  batchesOf,
+  concurrently,
+  inBatches,
+  type OperationPlan,
+  type PlannedStep,
+} from "@pi-controller/operations";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { SignedPackage } from "./contract/index.ts";
 import { type NodeVersionView, type Rollout, UPGRADE_SUBJECT } from "./contract/index.ts";
@@ -20,7 +26,7 @@ export interface UpgradePlanOptions extends Omit<Rollout, "labels"> {
  */
 export const MAX_TURNS = 150;
 /** The most nodes in one operation, however large its batches. Its plan has to fit into the mesh document. */
-const MAX_BATCHED_NODES = 300;
+export const MAX_BATCHED_NODES = 300;
 /** From this many turns, a plan recommends batches. */
 const MANY_TURNS = 30;
 
@@ -42,7 +48,8 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
   const present = older
     .filter(({ isAlive }) => isAlive)
     .toSorted((a, b) => Number(a.id === self) - Number(b.id === self));
-  const turns = turnsOf(present, { batchSize, maxTurns: MAX_TURNS, isAlone: ({ id }) => id === self });
+  const isAlone = ({ id }: Upgradable) => id === self;
+  const turns = batchesOf(present.slice(0, MAX_BATCHED_NODES), { batchSize, isAlone }).slice(0, MAX_TURNS);
   const chosen = turns.flat();
   const away = older.filter(({ isAlive }) => !isAlive);
   if (chosen.length === 0) {
@@ -61,19 +68,24 @@ export function upgradePlan(options: UpgradePlanOptions): OperationPlan {
       `This mesh has no verified package of ${to} for ${missing} (needed by ${namesOf(without)}): upload one`,
     );
   }
-  const steps = rollingSteps(turns, (node) => {
+  const stepOf = (name: keyof typeof UPGRADE_ACTIONS, node: Upgradable, title: string, input = {}) => {
     const { sha256 = "", bytes = 0 } = fileOf(node) ?? {};
-    const file = { version: to, sha256, bytes };
-    return [
-      { id: "fetch", action: UPGRADE_ACTIONS.fetch, input: file, title: `Copy ${to} to ${node.name}` },
-      {
-        id: "install",
-        action: UPGRADE_ACTIONS.install,
-        input: { ...file, healthyWithinMs },
-        title: titleFor([node], `Upgrade ${node.name} from ${node.version} to ${to}`),
-      },
-    ];
-  });
+    return {
+      id: `${name}.${chosen.indexOf(node) + 1}`,
+      node: node.id,
+      action: UPGRADE_ACTIONS[name],
+      input: { version: to, sha256, bytes, ...input },
+      title,
+    };
+  };
+  const install = (node: Upgradable) => {
+    const title = titleFor([node], `Upgrade ${node.name} from ${node.version} to ${to}`);
+    return stepOf("install", node, title, { healthyWithinMs });
+  };
+  const steps = inBatches([
+    concurrently(chosen.map((node) => stepOf("fetch", node, `Copy ${to} to ${node.name}`))),
+    ...turns.map((turn) => concurrently(turn.map(install))),
+  ]);
   return {
     kind: "upgrades.start",
     title: titleFor(chosen, `Upgrade Pi-Controller to ${to}`),
@@ -97,29 +109,6 @@ export function isInstallOf({ id, title }: Pick<PlannedStep, "id" | "title">, ve
   return id.startsWith("install.") && title.replace(/ \(simulated\)$/, "").endsWith(` to ${version}`);
 }
 
-/**
- * Groups nodes into turns, in their order. The first node is alone, so that a bad version fails on no other.
- *
- * @returns without the nodes that do not fit into one operation
- */
-export function turnsOf<Node>(
-  nodes: readonly Node[],
-  options: {
-    readonly batchSize: number;
-    readonly maxTurns: number;
-    readonly isAlone?: (node: Node) => boolean;
-  },
-): readonly (readonly Node[])[] {
-  const { batchSize, isAlone = () => false, maxTurns } = options;
-  const turns: Node[][] = [];
-  for (const node of nodes.slice(0, MAX_BATCHED_NODES)) {
-    const turn = turns.length > 1 ? turns.at(-1) : undefined;
-    if (turn !== undefined && turn.length < batchSize && ![...turn, node].some(isAlone)) turn.push(node);
-    else turns.push([node]);
-  }
-  return turns.slice(0, maxTurns);
-}
-
 function rolloutRemarks(
   turns: readonly (readonly Named[])[],
   { batchSize = 1, maxFailures }: UpgradePlanOptions,
@@ -135,33 +124,6 @@ function rolloutRemarks(
     turns.length >= MANY_TURNS &&
       `These ${turns.length} turns, and any rollback, must end within 12 hours. Larger batches are quicker.`,
   ].filter((remark) => remark !== false);
-}
-
-type Step = Pick<PlannedStep, "id" | "action" | "input" | "title">;
-
-/** Prepares all nodes concurrently, and then changes them turn by turn. */
-export function rollingSteps<Node extends { readonly id: NodeId }>(
-  turns: readonly (readonly Node[])[],
-  stepsOf: (node: Node) => readonly [prepare: Step, change: Step],
-): readonly PlannedStep[] {
-  let count = 0;
-  const planned = turns.map((turn) =>
-    turn.map((node) => {
-      const [prepare, change] = stepsOf(node);
-      const number = ++count;
-      const numbered = (step: Step) => ({ ...step, id: `${step.id}.${number}`, node: node.id });
-      return { prepare: numbered(prepare), change: numbered(change) };
-    }),
-  );
-  return planned.flatMap((turn, index) => {
-    // No node changes until all are prepared.
-    const before =
-      planned[index - 1]?.map(({ change }) => change) ?? planned.flat().map(({ prepare }) => prepare);
-    return turn.flatMap(({ change, prepare }) => [
-      { ...prepare, after: [] },
-      { ...change, after: before.map(({ id }) => id) },
-    ]);
-  });
 }
 
 /** Explains which nodes are left out of an upgrade, and why. */

@@ -1,4 +1,4 @@
-import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import { type OperationPlan, oneAtATime, type Step } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterRecord, ClusterTemplate, TemplateReference } from "../records.ts";
 import { referenceTo } from "../records.ts";
@@ -48,8 +48,7 @@ export function planRollout(options: RolloutPlanOptions): OperationPlan {
   const changing = members.filter(({ isAlive, needs }) => isAlive && needs !== "nothing");
   if (changing.length === 0 && record.template?.revision === to?.revision)
     throw new MeshError("FAILED_PRECONDITION", `All running nodes of cluster ${id} already have ${what}`);
-  const steps: PlannedStep[] = [];
-  const afterLast = () => steps.slice(-1).map((step) => step.id);
+  const steps: Step[] = [];
   for (const { kubeName, name, needs, node, template, version } of changing) {
     steps.push({
       id: `template.${kubeName}`,
@@ -64,7 +63,6 @@ export function planRollout(options: RolloutPlanOptions): OperationPlan {
         ...(to && { to: referenceTo(to) }),
       },
       title: needs === "restart" ? `Restart K3s on ${name} with ${what}` : `Update the files on ${name}`,
-      after: afterLast(),
     });
   }
   steps.push({
@@ -73,13 +71,12 @@ export function planRollout(options: RolloutPlanOptions): OperationPlan {
     action: "clusters.note-template",
     input: { cluster: { id, uid }, ...(record.template && { from: record.template }), ...(to && { to }) },
     title: `Record that ${id} has ${what}`,
-    after: afterLast(),
   });
   return {
     kind: "clusters.set-template",
     title: to === undefined ? `Remove the template from cluster ${id}` : `Roll out ${what} to cluster ${id}`,
     subject: { type: "cluster", id },
-    steps,
+    steps: oneAtATime(steps),
     remarks: rolloutRemarks(options).map((remark) => remark.slice(0, MAX_REMARK_LENGTH)),
     access: { verb: "update", resource: "clusters", name: id },
     onFailure: "undo",

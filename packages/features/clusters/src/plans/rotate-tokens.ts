@@ -1,4 +1,4 @@
-import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import { type OperationPlan, oneAtATime, type Step } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import { KEYS_THAT_STAY } from "../contract/index.ts";
 import type { ClusterKey } from "../records.ts";
@@ -21,12 +21,11 @@ export function planRotation({ id, uid }: ClusterKey, members: readonly ClusterM
     const message = `${down.name} is down, and could not start without the new token: start it, or remove it from cluster ${id}`;
     throw new MeshError("FAILED_PRECONDITION", message);
   }
-  const steps: PlannedStep[] = [];
+  const steps: Step[] = [];
   const add = (phase: RotationInput["phase"], { kubeName, node }: ClusterMember, title: string): void => {
     const others = servers.map((it) => it.node).filter((it) => it !== node);
     const input: RotationInput = { cluster: { id, uid }, phase, first: first.node, others };
-    const after = steps.slice(-1).map((step) => step.id);
-    steps.push({ id: `${phase}.${kubeName}`, node, action: "clusters.rotate-tokens", input, title, after });
+    steps.push({ id: `${phase}.${kubeName}`, node, action: "clusters.rotate-tokens", input, title });
   };
   add("check", first, `Check the servers of ${id}`);
   for (const server of servers) add("stage", server, `Give ${server.name} the new token`);
@@ -38,7 +37,7 @@ export function planRotation({ id, uid }: ClusterKey, members: readonly ClusterM
     kind: "clusters.rotate-tokens",
     title: `Replace the tokens of cluster ${id}`,
     subject: { type: "cluster", id },
-    steps,
+    steps: oneAtATime(steps),
     remarks: [
       `Pods keep running.${servers.length < 3 ? " The Kubernetes API is unavailable while a server restarts." : ""}`,
       "Earlier backups can still be restored. They bring the old tokens back, so replace the tokens again after a restore.",

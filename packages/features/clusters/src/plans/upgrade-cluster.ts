@@ -1,4 +1,4 @@
-import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import { batchesOf, concurrently, inBatches, type OperationPlan, type Step } from "@pi-controller/operations";
 import { MeshError } from "@pi-controller/schema";
 import type { ClusterRecord } from "../records.ts";
 import { checkUpgrade, compareVersions, isSameMinor } from "../survey/k3s-version.ts";
@@ -45,34 +45,24 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     throw new MeshError("FAILED_PRECONDITION", `All running nodes of cluster ${id} are already on ${to}`);
   }
   const saved = { name: snapshot, node: first.node };
-  const fetches = behind.map((member) => fetchStep(member, to, []));
-  const fetched = fetches.map((step) => step.id);
-  const steps = [...fetches, snapshotStep(id, first, snapshot, fetched)];
-  /** @returns the id of the member's last step */
-  const upgrade = (member: ClusterMember, after: string): string => {
-    const others = servers.filter(({ node }) => node !== member.node);
-    const own = nodeSteps(member, others[0] ?? first, after);
-    steps.push(...own);
-    return own.at(-1)?.id ?? after;
-  };
-  const lastServer = serversOf(behind).reduce((after, server) => upgrade(server, after), "snapshot");
   const agents = behind.filter(({ role }) => role === "agent");
-  const lanes = Array.from(
-    { length: Math.max(1, Math.floor(agents.length * AGENTS_AT_A_TIME)) },
-    () => lastServer,
-  );
-  for (const [index, agent] of agents.entries()) {
-    const lane = index % lanes.length;
-    lanes[lane] = upgrade(agent, lanes[lane] ?? lastServer);
-  }
-  steps.push({
+  const batches = batchesOf([...serversOf(behind), ...agents], {
+    batchSize: Math.floor(agents.length * AGENTS_AT_A_TIME),
+    isAlone: (member) => !agents.includes(member),
+  });
+  const note = {
     id: "note",
     node: first.node,
     action: "clusters.note",
     input: { cluster: { id, uid }, version: to },
     title: `Record that ${id} runs ${to}`,
-    after: [...new Set(lanes)],
-  });
+  };
+  const steps = inBatches([
+    concurrently(behind.map((member) => fetchStep(member, to, []))),
+    [[snapshotStep(id, first, snapshot, [])]],
+    ...batches.map((batch) => batch.map(nodeSteps)),
+    [[note]],
+  ]);
   return {
     kind: "clusters.upgrade",
     title: `Upgrade cluster ${id} to ${to}`,
@@ -84,35 +74,35 @@ export function planUpgrade({ record, members, to, snapshot }: UpgradePlanOption
     onFailure: "undo",
   };
 
-  function nodeSteps(member: ClusterMember, helper: ClusterMember, after: string): readonly PlannedStep[] {
+  function nodeSteps(member: ClusterMember): readonly Step[] {
     const { node, name, kubeName } = member;
+    const others = servers.filter((it) => it.node !== node);
+    const helper = others[0] ?? member;
     const input = {
       cluster: { id, uid },
       from: member.version ?? version,
       to,
-      servers: servers.filter((it) => it.node !== node).map((it) => it.node),
+      servers: others.map((it) => it.node),
       snapshot: saved,
     };
-    const change: PlannedStep = {
+    const change: Step = {
       id: `upgrade.${kubeName}`,
       node,
       action: "clusters.upgrade",
       input,
       title: `Upgrade ${name} to ${to}`,
-      after: [after],
     };
     // A patch upgrade leaves pods running while K3s restarts, and a single node has nowhere to move them.
     if (present.length === 1 || isSameMinor(input.from, to)) return [change];
     return [
-      drainStep(member, helper, { timeoutMs: DRAIN_WITHIN_MS, loneMayStay: true }, [after]),
-      { ...change, after: [`drain.${kubeName}`] },
+      drainStep(member, helper, { timeoutMs: DRAIN_WITHIN_MS, loneMayStay: true }, []),
+      change,
       {
         id: `undrain.${kubeName}`,
         node: helper.node,
         action: "clusters.undrain",
         input: { kubeName },
         title: `Allow pods on ${name} again`,
-        after: [`upgrade.${kubeName}`],
       },
     ];
   }
@@ -139,25 +129,21 @@ function planReturn(
   ahead: readonly ClusterMember[],
 ): OperationPlan {
   const fetches = ahead.map((member) => fetchStep(member, version, []));
-  const changes = ahead
-    .toReversed()
-    .map(({ kubeName, name, node, version: from }, index, all): PlannedStep => {
-      const previous = all[index - 1];
-      const others = servers.map((server) => server.node).filter((server) => server !== node);
-      return {
-        id: `upgrade.${kubeName}`,
-        node,
-        action: "clusters.upgrade",
-        input: { cluster: { id, uid }, from, to: version, servers: others },
-        title: `Return ${name} to ${version}`,
-        after: previous === undefined ? fetches.map((step) => step.id) : [`upgrade.${previous.kubeName}`],
-      };
-    });
+  const changes = ahead.toReversed().map(({ kubeName, name, node, version: from }): Step => {
+    const others = servers.map((server) => server.node).filter((server) => server !== node);
+    return {
+      id: `upgrade.${kubeName}`,
+      node,
+      action: "clusters.upgrade",
+      input: { cluster: { id, uid }, from, to: version, servers: others },
+      title: `Return ${name} to ${version}`,
+    };
+  });
   return {
     kind: "clusters.upgrade",
     title: `Return cluster ${id} to ${version}`,
     subject: { type: "cluster", id },
-    steps: [...fetches, ...changes],
+    steps: inBatches([concurrently(fetches), [changes]]),
     remarks: [
       "This takes back an unfinished upgrade. Pods keep running, and the cluster keeps its current data.",
     ],

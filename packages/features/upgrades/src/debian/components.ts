@@ -1,5 +1,5 @@
 import type { FeatureContext } from "@pi-controller/feature";
-import type { PlannedStep, StepContext } from "@pi-controller/operations";
+import type { Step, StepContext } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
 import type { DeviceRemarksPort } from "../device-remarks.ts";
 import type { HoldWatchComponents } from "../hold-watch.ts";
@@ -9,7 +9,6 @@ import type { debianActions } from "./root/index.ts";
 import type { Windows } from "./window/windows.ts";
 
 /** A step whose place in the plan is not decided yet. */
-export type Step = Omit<PlannedStep, "after">;
 
 export interface ClusterSteps {
   readonly before: readonly Step[];

@@ -1,8 +1,8 @@
-import type { OperationPlan, PlannedStep } from "@pi-controller/operations";
+import { batchesOf, concurrently, inBatches, type OperationPlan, type Step } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
 import { MAY_UPDATE, type NodeUpdatesView, UPGRADE_SUBJECT } from "../contract/index.ts";
-import { fail, namesOf, remarksOn, simulationRemarks, titleFor, turnsOf } from "../plan-upgrade.ts";
-import type { ClustersPort, Step } from "./components.ts";
+import { fail, MAX_BATCHED_NODES, namesOf, remarksOn, simulationRemarks, titleFor } from "../plan-upgrade.ts";
+import type { ClustersPort } from "./components.ts";
 import { type InstallInput, UPDATE_ACTIONS, UPDATE_KIND } from "./records.ts";
 
 export interface UpdatePlanOptions extends InstallInput {
@@ -39,11 +39,8 @@ export function updatePlan(options: UpdatePlanOptions): OperationPlan {
   // A cluster can spare only one node at a time.
   const isAlone = ({ id }: NodeUpdatesView) => id === self || clusters.planRestart(id) !== undefined;
   const tolerated = toleratedFailures(due, options);
-  const batches = turnsOf(keepsOrder ? due : inOrder(due, self, tolerated), {
-    batchSize,
-    maxTurns: MAX_UPDATE_TURNS,
-    isAlone,
-  });
+  const ordered = (keepsOrder ? due : inOrder(due, self, tolerated)).slice(0, MAX_BATCHED_NODES);
+  const batches = batchesOf(ordered, { batchSize, isAlone }).slice(0, MAX_UPDATE_TURNS);
   const chosen = batches.flat();
   const leftOut = remarksOn({ nodes, away, later: due.length - chosen.length });
   if (nodes.length === 0) fail("No node has these labels");
@@ -82,10 +79,10 @@ export function updatePlan(options: UpdatePlanOptions): OperationPlan {
       `Install Debian's updates on ${chosen.length === 1 ? namesOf(chosen) : `${chosen.length} nodes`}`,
     ),
     subject: UPDATE_SUBJECT,
-    steps: chain(
-      turns.map(({ download }) => download),
-      batches.map((batch) => turns.filter(({ node }) => batch.includes(node)).map(({ steps }) => steps)),
-    ),
+    steps: inBatches([
+      concurrently(turns.map(({ download }) => download)),
+      ...batches.map((batch) => turns.filter(({ node }) => batch.includes(node)).map(({ steps }) => steps)),
+    ]),
     remarks: [
       ...generalRemarks(chosen, options, tolerated),
       ...(isAnyDrained ? ["Nodes of a cluster are drained before their update."] : []),
@@ -135,27 +132,6 @@ function inOrder(
       Number(a.id === self) - Number(b.id === self) ||
       b.pending - a.pending,
   );
-}
-
-/**
- * No node changes until all have their downloads. After that, each batch waits for the one before.
- *
- * @param batches for each node of a batch, its steps in their order
- */
-function chain(
-  downloads: readonly Step[],
-  batches: readonly (readonly (readonly Step[])[])[],
-): readonly PlannedStep[] {
-  const changes = batches.flatMap((batch, turn) => {
-    const before = batches[turn - 1]?.flatMap((steps) => steps.slice(-1)) ?? downloads;
-    return batch.flatMap((steps) =>
-      steps.map((step, index) => ({
-        ...step,
-        after: (index === 0 ? before : steps.slice(index - 1, index)).map(({ id }) => id),
-      })),
-    );
-  });
-  return [...downloads.map((step) => ({ ...step, after: [] })), ...changes];
 }
 
 function generalRemarks(

@@ -32,8 +32,8 @@ it("builds the new system everywhere first, then restarts one node at a time, th
   ]);
   expect(steps.map(({ id, node, after }) => [id, node, after])).toEqual([
     ["make.1", "node-b", []],
-    ["restart.1", "node-b", ["make.1", "make.2"]],
     ["make.2", "node-a", []],
+    ["restart.1", "node-b", ["make.1", "make.2"]],
     ["restart.2", "node-a", ["restart.1"]],
   ]);
   expect(remarks.join(" ")).toMatch(/Down: c\..* Not upgraded: d\. It has one system\./);

@@ -1,15 +1,7 @@
-import type { OperationPlan } from "@pi-controller/operations";
+import { concurrently, inBatches, type OperationPlan } from "@pi-controller/operations";
 import type { NodeId } from "@pi-controller/schema";
 import { type NodeSystemView, UPGRADE_SUBJECT } from "../contract/index.ts";
-import {
-  fail,
-  MAX_TURNS,
-  namesOf,
-  remarksOn,
-  rollingSteps,
-  simulationRemarks,
-  titleFor,
-} from "../plan-upgrade.ts";
+import { fail, MAX_TURNS, namesOf, remarksOn, simulationRemarks, titleFor } from "../plan-upgrade.ts";
 
 export interface SystemPlanOptions {
   /** The node that received the request. It goes last, so that its page stays available. */
@@ -43,27 +35,21 @@ export function systemUpgradePlan(options: SystemPlanOptions): OperationPlan {
   }
   const to = release === undefined ? "Debian and the kernel" : `Debian to ${release}`;
   const input = { release: release ?? null, healthyWithinMs };
+  const stepsOf = (name: string, action: string, title: (node: string) => string) =>
+    chosen.map((node, index) => ({
+      id: `${name}.${index + 1}`,
+      node: node.id,
+      action,
+      input,
+      title: titleFor([node], title(node.name)),
+    }));
+  const builds = stepsOf("make", "upgrades.make-system", (node) => `Build the new system on ${node}`);
+  const restarts = stepsOf("restart", "upgrades.try-system", (node) => `Restart ${node} into the new system`);
   return {
     kind: "upgrades.start-systems",
     title: titleFor(chosen, `Upgrade ${to}`),
     subject: { type: "mesh", id: UPGRADE_SUBJECT },
-    steps: rollingSteps(
-      chosen.map((node) => [node]),
-      (node) => [
-        {
-          id: "make",
-          action: "upgrades.make-system",
-          input,
-          title: titleFor([node], `Build the new system on ${node.name}`),
-        },
-        {
-          id: "restart",
-          action: "upgrades.try-system",
-          input,
-          title: titleFor([node], `Restart ${node.name} into the new system`),
-        },
-      ],
-    ),
+    steps: inBatches([concurrently(builds), [restarts]]),
     remarks: [
       ...simulationRemarks(chosen),
       "Each node needs access to its package sources, and a few minutes to build the new system. It keeps running meanwhile.",

@@ -308,7 +308,7 @@ export class Call {
   #objection(): MeshError | undefined {
     const { gateway } = this.#components;
     const { principal } = this.#caller;
-    const objections = [undefined, ...this.#rights.values()].map(
+    const objections = [...this.#rights.values(), undefined].map(
       (access) => principal && gateway.objection(principal, access),
     );
     return objections.find((objection) => objection !== undefined);

@@ -93,12 +93,12 @@ export class CredentialAuthenticator {
     return unixUser === undefined ? undefined : principalOfUnixUser(unixUser, node, trust.view.accessModel);
   }
 
-  /** Whether a principal's credential is still valid. Requests check this after their body, and streams periodically. */
+  /** Whether a principal's credential is still valid, with the same rights. Requests check this after their body, and streams periodically. */
   stillValid(principal: Principal): boolean {
     this.#noteUse(principal);
     const { nowMs } = this.#freshView();
     if (principal.via === "api-token" && this.#ofCurrentView.has(principal)) return !isOver(principal, nowMs);
-    const now = this.#renewed(principal);
+    const now = this.renewed(principal);
     return now !== undefined && isDeepStrictEqual(now.rules, principal.rules);
   }
 
@@ -183,8 +183,8 @@ export class CredentialAuthenticator {
     return principal;
   }
 
-  /** Authenticates a principal's credential again, against the current view. */
-  #renewed(principal: Principal): Principal | undefined {
+  /** Authenticates a principal's credential again, against the current view. @returns undefined if its login has ended */
+  renewed(principal: Principal): Principal | undefined {
     const { view, nowMs } = this.#freshView();
     const { credentialId } = principal;
     switch (principal.via) {

@@ -40,7 +40,11 @@ function setUp() {
   const call = vi.fn(async (_definition: unknown, _input: unknown, _context: CallContext) => "done");
   const facts = { isProgram: false, hasScope: false, hasFactor: false, isFactorRequired: false };
   const security = {
-    authenticator: { authenticate: async () => state.principal, stillValid: () => state.isValid },
+    authenticator: {
+      authenticate: async () => state.principal,
+      stillValid: () => state.isValid,
+      renewed: () => state.principal,
+    },
     authorize: ({ rules }: Principal, access: Access) => (rulesAllow(rules, access) ? undefined : "Refused"),
     gate: new ChangeGate({ clock, factsOf: () => facts }),
     onCredentialsChanged: announce,
@@ -177,8 +181,21 @@ describe("authorization", () => {
 
   it("ends a stream whose login has ended", () => {
     const { gateway, state } = setUp();
-    state.isValid = false;
+    Object.assign(state, { isValid: false, principal: undefined });
     expect(gateway.objection(ada)?.code).toBe("UNAUTHENTICATED");
+  });
+
+  it("has a stream reconnect if its user has gained a right", () => {
+    const { gateway, state } = setUp();
+    const rules = [...ada.rules, { verbs: ["get"], resources: ["nodes"] }];
+    Object.assign(state, { isValid: false, principal: { ...ada, rules } });
+    expect(gateway.objection(ada, right)?.code).toBe("UNAVAILABLE");
+  });
+
+  it("does not call a login expired when its user has only lost the stream's right", () => {
+    const { gateway, state } = setUp();
+    Object.assign(state, { isValid: false, principal: { ...ada, rules: [] } });
+    expect(gateway.objection(ada, right)?.code).toBe("PERMISSION_DENIED");
   });
 });
 

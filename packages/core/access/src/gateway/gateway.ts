@@ -243,11 +243,15 @@ export class Gateway implements Service {
    */
   objection(principal: Principal, access?: Access): MeshError | undefined {
     const { authenticator, authorize } = this.#components.security;
-    if (!authenticator.stillValid(principal)) return sessionExpired();
-    const reason = access && authorize(principal, this.#withId(access));
-    return reason === undefined
+    const current = authenticator.stillValid(principal) ? principal : authenticator.renewed(principal);
+    if (current === undefined) return sessionExpired();
+    const reason = access && authorize(current, this.#withId(access));
+    if (reason !== undefined)
+      return new MeshError("PERMISSION_DENIED", reason, { manual: "concepts/rights" });
+    // The request still filters by the earlier rights. After this code, clients reconnect by themselves.
+    return current === principal
       ? undefined
-      : new MeshError("PERMISSION_DENIED", reason, { manual: "concepts/rights" });
+      : new MeshError("UNAVAILABLE", "Your rights have changed: try again");
   }
 
   /**

@@ -88,6 +88,7 @@ export class MemorySecurity implements SecurityUseCases {
       return undefined;
     },
     stillValid: ({ userName }: Principal) => !this.shutOut.has(userName),
+    renewed: () => undefined,
   };
 
   readonly authorize = ({ userName, rules }: Principal, access: Access): string | undefined =>

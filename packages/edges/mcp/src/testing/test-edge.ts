@@ -82,7 +82,11 @@ export async function startEdge() {
   const security = {
     gate: { check() {}, noteCode() {} },
     onCredentialsChanged() {},
-    authenticator: { authenticate: async () => undefined, stillValid: () => login.isValid },
+    authenticator: {
+      authenticate: async () => undefined,
+      stillValid: () => login.isValid,
+      renewed: () => undefined,
+    },
     authorize,
     audit: { record: (entry: AuditEntry) => void records.push(entry) },
     evidence: { of: async () => "proof-of-ada" },

@@ -106,4 +106,18 @@ describe.skipIf(skipWithout(capabilities.browser))("a family member's page with 
     await tile("Haustür").waitFor();
     expect(await page.getByRole("main").getByRole("listitem").count()).toBe(1);
   });
+
+  it("shows a device that the member is given while the page is open", async () => {
+    const rules = familyRules(["door", "pump"]);
+    await send("PUT", "roles/devices-ann", { rules, password: peer.access.password });
+    await page.getByRole("switch", { name: "Zisternenpumpe", checked: true }).click();
+    await tile("Zisternenpumpe").getByText("Off", { exact: true }).waitFor();
+  });
+
+  it("can switch a device that is renamed while the page is open", async () => {
+    await send("POST", "devices/pump/rename", { newName: "garden-pump" });
+    await page.locator('a[href$="garden-pump"]').waitFor({ state: "attached" });
+    await page.getByRole("switch", { name: "Zisternenpumpe", checked: false }).click({ timeout: 15_000 });
+    await tile("Zisternenpumpe").getByText("On", { exact: true }).waitFor();
+  });
 });

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
 import { HelpLink } from "../components/help-link.tsx";
 import { Icon } from "../components/icon.tsx";
-import { lazyDialog } from "../components/pages.tsx";
+import { lazyDialog, lazyPage } from "../components/pages.tsx";
 import { Ago } from "../components/time.tsx";
 import { useClient, useMay, usePrincipal } from "../context.ts";
 import { Named } from "../devices/live/named.tsx";
@@ -12,8 +12,12 @@ import { DEVICES_PATH } from "../devices/paths.ts";
 import { useFeaturePages } from "../features/parts.tsx";
 import { type Submission, SubmissionError, useSubmission } from "../forms/submission.tsx";
 import { mayOpenPath } from "../route/route.ts";
-import { BrowserZoneButton } from "../time-zone/browser-zone-button.tsx";
 import { ProblemRow } from "./problem-row.tsx";
+
+const BrowserZoneButton = lazyPage(
+  async () => (await import("../time-zone/browser-zone-button.tsx")).BrowserZoneButton,
+  null,
+);
 
 const ConflictDialog = lazyDialog(async () => (await import("./conflict-dialog.tsx")).ConflictDialog);
 

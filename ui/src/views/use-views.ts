@@ -4,6 +4,7 @@ import type { View } from "@pi-controller/views/contract";
 import { signal } from "@preact/signals";
 import { useLayoutEffect } from "preact/hooks";
 import { usePrincipal } from "../context.ts";
+import { usePassiveDeviceStore } from "../devices/live/use-devices.ts";
 import { mayListDevices } from "../devices/rights.ts";
 import type { PeerSession } from "../session/peer-session.ts";
 import { useSession } from "../session/session-context.ts";
@@ -52,7 +53,8 @@ export function useViews(): { readonly views: readonly View[] | null; readonly r
   const mayList = mayListDevices(usePrincipal());
   const list = lists.get(session) ?? new ViewList(session);
   lists.set(session, list);
+  const renamings = usePassiveDeviceStore().renamings.value;
   // An ordinary effect would wait for the next frame.
-  useLayoutEffect(() => (mayList ? list.follow() : undefined), [list, mayList]);
+  useLayoutEffect(() => (mayList ? list.follow() : undefined), [list, mayList, renamings]);
   return { views: mayList ? list.views.value : [], reload: list.reload };
 }

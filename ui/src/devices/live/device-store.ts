@@ -45,6 +45,8 @@ export class DeviceStore {
   readonly nodes = signal<readonly ListedDevice[]>([]);
   /** Why the stream is not working; null if it is, or is still connecting. */
   readonly problem = signal<string | null>(null);
+  /** Counts the changes of the listed names. The user's rights and views name devices, so they may have changed too. */
+  readonly renamings = signal(0);
 
   readonly #components: Components;
   readonly #mayList: boolean;
@@ -55,6 +57,7 @@ export class DeviceStore {
   /** Cancels the request for a first list and its expiry, which anything from the stream outdates. */
   #listing: AbortController | undefined;
   #users = 0;
+  #names: string | undefined;
   #linger: { cancel(): void } | undefined;
   #stopWatching: (() => void) | undefined;
 
@@ -173,6 +176,9 @@ export class DeviceStore {
   }
 
   #replace(devices: readonly Device[]): void {
+    const names = devices.map(({ name }) => name).join();
+    if (names !== (this.#names ?? names)) this.renamings.value++;
+    this.#names = names;
     for (const { name, state } of devices) this.#signalOf(name).value = state;
     this.devices.value = devices.filter(({ isNode }) => isNode !== true);
     this.nodes.value = devices.filter(({ isNode }) => isNode === true);

@@ -1,5 +1,5 @@
 import { useLayoutEffect } from "preact/hooks";
-import { usePrincipal } from "../../context.ts";
+import { useIdentity, usePrincipal } from "../../context.ts";
 import type { PeerSession } from "../../session/peer-session.ts";
 import { useSession } from "../../session/session-context.ts";
 import { browserClock, tabVisibility } from "../../time/page-clock.ts";
@@ -21,12 +21,15 @@ export function useDeviceStore(): DeviceStore {
 export function usePassiveDeviceStore(): DeviceStore {
   const session = useSession();
   const principal = usePrincipal();
-  const store =
-    stores.get(session) ??
-    new DeviceStore(
+  const identity = useIdentity();
+  let store = stores.get(session);
+  if (store === undefined) {
+    store = new DeviceStore(
       { client: session.client, clock: browserClock, visibility: tabVisibility },
       { mayList: mayListDevices(principal) },
     );
-  stores.set(session, store);
+    store.renamings.subscribe((count) => count > 0 && void identity.refresh());
+    stores.set(session, store);
+  }
   return store;
 }

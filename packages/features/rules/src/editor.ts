@@ -196,12 +196,16 @@ export class Editor {
       isCertain && copies.every(({ spec }) => mayDeleteWithoutGrants(this.#components, call.requester, spec));
     if (endsFirst) await end();
     const deleteOne = (node: NodeId) => deleteAt(this.#components, { name, node }, call).then(() => null);
-    const isStored = await delivery.store().then(
-      () => true,
-      (error: unknown) => this.#stopWithoutEdit(state, delivery, deleteOne, error).then(() => false),
+    const failure = await delivery.store().then(
+      () => undefined,
+      (error: unknown) => ({ error }),
     );
+    // Somebody has saved the rule meanwhile, perhaps with other nodes.
+    if (failure?.error instanceof MeshError && failure.error.reason === "STALE_REVISION")
+      return this.delete(name, options, rest());
+    if (failure !== undefined) await this.#stopWithoutEdit(state, delivery, deleteOne, failure.error);
     try {
-      if (isStored) await delivery.send();
+      if (failure === undefined) await delivery.send();
     } finally {
       // A stored deletion takes effect sooner or later, even if a node has failed.
       if (!endsFirst) await end();

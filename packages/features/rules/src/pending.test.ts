@@ -324,6 +324,14 @@ it.each([
   expect([(await home.rule()).status, (await home.rule()).pending]).toEqual(["active", undefined]);
 });
 
+it("deletes a rule also from a node that an edit has added during the deletion", async () => {
+  const home = await TestHome.start();
+  await home.create(watering);
+  home.whileGrantsEnd.push(() => save(home, when(closed, set("lamp", "on"), set("pump", "on"))));
+  await home.call(deleteRule, { name });
+  expect([home.whileGrantsEnd, await list(home)]).toEqual([[], { items: [] }]);
+});
+
 it("keeps a rule and its grants if both of its nodes refuse the deletion", async () => {
   const home = await TestHome.start();
   await home.create(when(closed, set("lamp", "on"), set("pump", "on")));

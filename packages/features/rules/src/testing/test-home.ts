@@ -69,6 +69,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   /** The messages about alarms that a channel would get. */
   readonly alarms: string[] = [];
   readonly endedGrants: string[] = [];
+  /** For something that happens in the middle of a deletion. */
+  readonly whileGrantsEnd: (() => Promise<unknown>)[] = [];
   readonly jobRuns: string[] = [];
   /** The text of each node's file of rules. */
   readonly disks = new Map<string, string>();
@@ -328,7 +330,10 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   #portsOf({ eventLog, node }: PeerParts): RulesPorts {
     return {
       devices: this.devices,
-      endGrants: async (kind, name) => void this.endedGrants.push(`${kind}/${name}`),
+      endGrants: async (kind, name) => {
+        this.endedGrants.push(`${kind}/${name}`);
+        await this.whileGrantsEnd.shift()?.();
+      },
       alerts: {
         send: async (alert) =>
           void this.alerts.push({ ...alert, at: new Date(this.clock.now()).toISOString() }),

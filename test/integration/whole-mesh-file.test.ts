@@ -225,6 +225,14 @@ it("only notes a token that the mesh no longer has, since tokens expire by thems
   });
 });
 
+it("fails if a token has another scope than the file says", async () => {
+  const token = `{ user: ${scene.author.userName}, name: deploy, scope: [{ verbs: [get], resources: [nodes] }] }`;
+  expect(await apply(`apiTokens: [${token}]`)).toMatchObject({
+    code: 1,
+    notes: expect.stringContaining(`A file cannot update API token ${scene.author.userName}/deploy`),
+  });
+});
+
 it("changes an app's backup settings, with the checks of their command", async () => {
   expect((await apply("backupPolicies: [{ id: hello, keep: 5 }]")).printed).toContain("keep: 3 -> 5");
   expect((await apply("backupPolicies: [{ id: hello, target: nas }]")).notes).toContain(

@@ -81,11 +81,15 @@ export async function applyHome(
 
   const environment = { env: { ...env }, terminal };
   const steps = stepsOf(plan, caller, environment);
-  const skipped = [...sections.flatMap((section) => plan.of(section).skipped ?? []), ...ofClusters.skipped];
+  const skipped = [
+    ...sections.flatMap((section) => plan.of(section).skipped ?? []).map(({ sentence }) => sentence),
+    ...ofClusters.skipped,
+  ];
   const changes = planText(plan, nodeNames, env) + ofTemplates.deletionsText;
   if (changes !== "" || skipped.length === 0) terminal.print(changes || "Nothing to change.\n");
   // A token expires by itself, which must not make an untouched export fail.
-  const differs = skipped.length > (plan.of(apiTokens).skipped?.length ?? 0);
+  const missingTokens = plan.of(apiTokens).skipped?.filter(({ isMissing }) => isMissing) ?? [];
+  const differs = skipped.length > missingTokens.length;
   const finish = (code: number): number => {
     if (!differs) return code;
     terminal.note("The mesh still differs from the file.\n");

@@ -197,7 +197,10 @@ function compare(
     saves: differing.filter((save) => obstacleOf(save) === undefined),
     skipped: differing
       .filter((save) => obstacleOf(save) !== undefined)
-      .map((save) => `A file cannot ${actionOf(section, save)}. ${obstacleOf(save)}`),
+      .map((save) => ({
+        sentence: `A file cannot ${actionOf(section, save)}. ${obstacleOf(save)}`,
+        isMissing: save.before === undefined,
+      })),
     unchanged: items.filter(isSame),
     deletions: missing.filter(prunes),
     others: missing.filter((item) => !prunes(item)),

@@ -20,8 +20,8 @@ export interface SectionPlan<Spec extends Item = Item> {
   readonly unchanged: readonly FileItem<Spec>[];
   /** Items of the mesh that are not in the file, and stay. */
   readonly others: readonly Spec[];
-  /** A sentence about each item that differs, but that a file cannot save. */
-  readonly skipped?: readonly string[];
   /** How many of those `--prune` would delete. */
   readonly prunable?: number;
+  /** Items that differ, but that a file cannot save. */
+  readonly skipped?: readonly { readonly sentence: string; readonly isMissing: boolean }[];
 }

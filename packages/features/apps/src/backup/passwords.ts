@@ -79,12 +79,14 @@ export class RepositoryPasswords implements Service {
     this.#sealer.update();
   }
 
-  /** Each is under its report's digest, which also covers the repository's target. */
+  /** Any member can write a report, so its digest could be that of another feature's secret, and is not used. */
   async #plaintexts(): Promise<Plaintext[]> {
     await this.#file.load();
     return this.#file.all().flatMap(([repository, password]) => {
-      const digest = this.#reports().get(repository)?.passwordDigest;
-      return digest === undefined ? [] : [{ digest, content: Buffer.from(JSON.stringify(password)) }];
+      const report = this.#reports().get(repository);
+      if (report?.passwordDigest === undefined || report.target === null) return [];
+      const digest = passwordDigestOf({ id: repository, target: report.target }, password);
+      return [{ digest, content: Buffer.from(JSON.stringify(password)) }];
     });
   }
 

@@ -41,8 +41,7 @@ export const SPECS: Readonly<Record<string, z.ZodType>> = {
   devices: deviceSettingsSchema,
   "node-templates": templateSpecSchema,
   roles: z.object({ rules: z.array(ruleSchema) }),
-  // A conflict has the rule itself, and a history the stored record around it.
-  rules: ruleRequestSchema.extend({ rule: z.object({ body: ruleRequestSchema }) }),
+  rules: ruleRequestSchema,
   views: viewSpecSchema,
 };
 

@@ -48,7 +48,7 @@ export class Templates {
       describe: ({ labels, name }) => `Node template ${name} for ${selectorText(labels)}`,
       restorable: (spec, backup) =>
         backup?.suspects?.includes(spec.name) === true
-          ? "Its signature had lapsed. Review it, and save it again"
+          ? "A thief may have signed it. Review it, and save it again"
           : (whyNotRestorable(spec, this.store.find(spec.name)?.spec) ?? spec),
       whyUndoMayNotDelete(spec) {
         const dropped = droppedEntries(spec, { devices: [], rules: [] }).join(", ");

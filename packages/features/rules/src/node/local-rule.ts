@@ -277,7 +277,7 @@ export class LocalRule {
     // The loop guard has set the outputs as `onStale` says.
     if (this.record.suspension !== undefined) return undefined;
     if (changedInput === undefined) return { type: "suspended" };
-    return { type: "fallback", value, problem: `${changedInput} was changed` };
+    return { type: "fallback", value, problem: "a device was changed" };
   }
 
   #changedDevice(): ReturnType<typeof changedDevice> {

@@ -121,7 +121,7 @@ describe("a rule's own node", () => {
 
 describe("a suspended rule", () => {
   it.each<[Body, object | undefined]>([
-    [lighting, { type: "fallback", value: "withdraw", problem: "door was changed" }],
+    [lighting, { type: "fallback", value: "withdraw", problem: "a device was changed" }],
     [{ ...lighting, onStale: "keep" }, undefined],
     [keep(closed, "lamp", "off"), undefined],
     [

@@ -141,6 +141,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   current?(stored: Stored<Spec>): Spec;
   /** Whether it counts as deleted, because what it belongs to has gone. */
   isGone?(stored: Stored<Spec>): boolean;
+  /** For a kind whose deletions are specs, because nodes need their details. `find` has them, but users see deletions. */
+  isDeletion?(this: void, spec: Spec): boolean;
   /** By default, the spec. @returns undefined to leave it out of this user's list */
   show?(resource: Stored<Spec>, requester: Requester): Shown | undefined | Promise<Shown | undefined>;
   /** Instead of `show`, for a kind without a key: what users read, whether or not it is set. */

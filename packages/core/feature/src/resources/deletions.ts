@@ -40,7 +40,7 @@ async function deletionOf(store: Store, { changedAt, changedBy, id, name }: Edit
 
 /** @returns undefined if this node has seen only the deletion. Asking others for each one would hold up the list */
 async function lastSpecOf(store: Store, id: string): Promise<object | undefined> {
-  const edits = store.log.decodeAll(await store.context.ownEdits.history(store.kind.kind, id));
+  const edits = await store.log.history(id);
   const [last] = edits.filter(({ content, part }) => part === MAIN && content !== null).sort(winnerFirst);
   return last && store.specWith(last);
 }

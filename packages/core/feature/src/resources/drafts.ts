@@ -65,11 +65,20 @@ export async function draftsFor<Spec extends object>(
   return changed.map((part) => {
     const heads = parts.get(part) ?? [];
     const content = wanted.get(part) ?? null;
-    const isSettled = (head: Edit) =>
-      [content, heads[0]?.content ?? null].some((each) => looksAlike(store, head, each));
-    const replaces = heads.filter((head) => head === resolved || isSettled(head));
+    const settled = settledBy(store, content, heads);
+    const replaces = heads.filter((head) => head === resolved || settled.includes(head));
     return { part, content, heads, holders, parentState, rank, replaces };
   });
+}
+
+/** The heads that an edit with this content leaves in no conflict: the winner, and those that look like one of the two. */
+export function settledBy<Spec extends object>(
+  store: Store<Spec>,
+  content: Edit["content"],
+  heads: readonly Edit[],
+): Edit[] {
+  const outcomes = [content, heads[0]?.content ?? null];
+  return heads.filter((head) => outcomes.some((each) => looksAlike(store, head, each)));
 }
 
 function looksAlike<Spec extends object>(store: Store<Spec>, head: Edit, content: Edit["content"]): boolean {

@@ -71,6 +71,8 @@ export interface Draft extends Pick<EditText, "holders" | "parentState" | "repea
   readonly rank: keyof typeof RANKS;
   /** By default, now. */
   readonly changedAt?: string | undefined;
+  /** Takes the place of the time in the version, for a kind that decides which concurrent edits this one beats. */
+  readonly leastVersion?: number | undefined;
 }
 
 /** The edits of one kind that this node has accepted. It verifies those that arrive, and writes back those that the document lacks. */
@@ -160,6 +162,14 @@ export class EditLog implements Service {
     });
   }
 
+  /** The edits of one resource that this node has kept, with its heads. */
+  async history(id: string): Promise<Edit[]> {
+    const unsaved = [...this.#unsaved.values()].filter((edit) => edit.id === id).map(({ record }) => record);
+    const saved = await this.#context.ownEdits.history(this.name, id);
+    const edits = [...this.decodeAll([...saved, ...unsaved]), ...[...this.partsOf(id).values()].flat()];
+    return [...new Map(edits.map((edit) => [edit.digest, edit])).values()];
+  }
+
   /** @param records JSON */
   decodeAll(records: readonly string[]): Edit[] {
     return records.flatMap((text) => {
@@ -216,11 +226,16 @@ export class EditLog implements Service {
   async receive(edits: readonly Edit[]): Promise<boolean> {
     const arrived = this.#newAmong(edits);
     for (const edit of arrived) if (!(await this.#isValid(edit))) return false;
-    this.#accept(arrived);
-    // The document is about to bring them. They are written back later, in case the sender dies before it has.
-    if (arrived.length > 0) this.#reconciler.retryLater();
-    this.#saving.add().catch(() => this.#reconciler.trigger());
+    this.receiveTrusted(arrived);
     return true;
+  }
+
+  /** Like `receive`, for edits that have come in a user's own request. They are not verified. */
+  receiveTrusted(edits: readonly Edit[]): void {
+    this.#accept(edits);
+    // The document is about to bring them. They are written back later, in case the sender dies before it has.
+    if (edits.length > 0) this.#reconciler.retryLater();
+    this.#saving.add().catch(() => this.#reconciler.trigger());
   }
 
   /**
@@ -281,9 +296,10 @@ export class EditLog implements Service {
    * Stores an edit that was signed earlier, unless a later one has been made since. It takes effect once it is verified.
    *
    * @param record ignored if it is of another kind
+   * @param options.isTrusted it comes from a step that this node has verified, and so counts here even if its author has left since
    * @throws MeshError as `Collection.put`
    */
-  async publish(record: unknown): Promise<void> {
+  async publish(record: unknown, { isTrusted = false } = {}): Promise<void> {
     const edit = this.decode(record);
     if (edit === undefined) return;
     await this.adopt();
@@ -293,6 +309,10 @@ export class EditLog implements Service {
       .of(edit.id)
       .filter((each) => isSamePart(each.edit, edit) && hasSeen(edit, each.edit));
     await (isFormer(edit) ? this.#document.putFormer(edit) : this.#document.write([edit], replaced));
+    if (isTrusted) {
+      this.#accept([edit]);
+      await this.#saving.add().catch(() => this.#reconciler.trigger());
+    }
     await this.adopt();
   }
 
@@ -305,14 +325,19 @@ export class EditLog implements Service {
     await this.adopt();
   }
 
-  #order(id: string, { content, heads, holders, parentState, part, rank, repeats, replaces }: Draft) {
+  #order(id: string, draft: Draft) {
+    const { content, heads, holders, leastVersion, parentState, part, rank, repeats, replaces } = draft;
     const { nodes, now, random } = this.#context;
     const nowMs = Math.floor(now());
     // Other nodes may have accepted an unverified edit. But it may be forged, and must not use up the versions.
     const unverified = this.#unverified.filter((edit) => isSamePart(edit, { id, part }));
-    const claimed = unverified.map(({ version }) => Math.min(version, nowMs + MAX_GENUINE_LEAD_MS));
+    const maxClaimed = leastVersion === undefined ? nowMs + MAX_GENUINE_LEAD_MS : nowMs;
+    const claimed = unverified.map(({ version }) => Math.min(version, maxClaimed));
     const { leadMs, step } = RANKS[rank];
-    const version = Math.max(nowMs + leadMs, Math.max(heads[0]?.version ?? 0, ...claimed) + step);
+    const version = Math.max(
+      leastVersion ?? nowMs + leadMs,
+      Math.max(heads[0]?.version ?? 0, ...claimed) + step,
+    );
     // A writer's edit has seen all of that writer's earlier ones, which would end their conflicts.
     const open = heads.filter((head) => !replaces.includes(head));
     const hasOpenConflict = open.some(({ lineage }) => lineage?.writer === this.#writer);

@@ -126,11 +126,11 @@ async function editsOf<Spec extends object>(
   name: string,
   call: CallContext,
 ): Promise<Edit[]> {
-  const { calls, logger, ownEdits } = store.context;
+  const { calls, logger } = store.context;
   const { kind } = store.kind;
   const id = store.idOf(name) ?? (store.isHeld(name) ? name : store.require(name).id);
   const heads = [...store.log.partsOf(id).values()].flat();
-  const stored = store.log.decodeAll(await ownEdits.history(kind, id));
+  const stored = await store.log.history(id);
   const edits = [...heads, ...stored.filter((edit) => !heads.some(({ digest }) => digest === edit.digest))];
   for (const node of nodesToAsk(store, heads)) {
     if (!heads.some((head) => isCutShort(ancestryOf(head, edits)))) break;

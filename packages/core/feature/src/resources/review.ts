@@ -36,7 +36,7 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
   });
   const records: SignedRecord[] = [];
   for (const [winner, ...losers] of partsIn(store)) {
-    const [name, isDeletion] = [store.nameOfId(winner.id), winner.content === null];
+    const [name, isDeletion] = [store.nameOfId(winner.id), deletes(store, winner)];
     records.push({
       ...(await listed(winner)),
       isInEffect: inReview !== "stops" || isDeletion || !(await store.isUnderReview(name)),
@@ -58,6 +58,8 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
     records.push({
       ...(await listed(edit, " (unverified)")),
       isInEffect: inReview === "restricts" && edit.content !== null,
+      ...(edit.content !== null &&
+        deletes(store, edit) && { isObsolete: store.revisionOf(edit.name) === "none" }),
       keep: (call) => apply(store, edit, call),
       async remove({ requester }) {
         demandAll(requester, store.rightsOf(edit));
@@ -66,6 +68,12 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
     });
   }
   return records;
+}
+
+function deletes<Spec extends object>(store: Store<Spec>, edit: Edit): boolean {
+  const { isDeletion } = store.behaviour;
+  const spec = isDeletion && store.specWith(edit);
+  return spec ? isDeletion(spec) : edit.content === null;
 }
 
 /** The heads of every part of every resource. */
@@ -90,7 +98,7 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
     current: sideOf(store, winner),
     page: store.pageOf(store.nameOfId(winner.id)),
     // Only those who may edit a resource need to know, and a right to delete it does not show its content.
-    right: firstOf(store.rightsOf(lost.content === null ? winner : lost)),
+    right: firstOf(store.rightsOf(deletes(store, lost) ? winner : lost)),
     ...(typeof adapted === "string"
       ? { remedy: adapted, restore: undefined }
       : {

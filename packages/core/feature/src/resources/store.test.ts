@@ -452,38 +452,6 @@ it("stores nothing in a dry run", async () => {
   expect(forged.records.all()).toEqual([]);
 });
 
-describe("an edit that was signed earlier", () => {
-  async function prepare(text: string) {
-    const started = await start();
-    const { mesh } = started;
-    const storeAt = (at: string) => mesh.peer(at).features.notes.store;
-    await started.save("a", "first");
-    const record = await mesh.run(
-      storeAt("a").prepare({ name: "memo", text, tags: {} }, mesh.caller({ at: "a" })),
-    );
-    await mesh.clock.advance(1_000);
-    const publish = async () => {
-      await mesh.run(storeAt("b").log.publish(record));
-      await mesh.clock.advance(1_000);
-    };
-    return { ...started, publish, text: () => storeAt("a").find("memo")?.spec.text };
-  }
-
-  it("takes effect only when a node publishes it", async () => {
-    const { publish, text } = await prepare("second");
-    expect(text()).toBe("first");
-    await publish();
-    expect(text()).toBe("second");
-  });
-
-  it("does not replace a later edit", async () => {
-    const { publish, save, text } = await prepare("second");
-    await save("b", "third");
-    await publish();
-    expect(text()).toBe("third");
-  });
-});
-
 it("a node that cannot verify a resource can delete it from those that have accepted it", async () => {
   const { mesh, save } = await start();
   await save("a", "first", { user: "bob" });

@@ -6,9 +6,9 @@ import { type Access, MeshError } from "@pi-controller/schema";
 import type { RequiredRights } from "../signatures.ts";
 import { refusalOf } from "../signing.ts";
 import type { Behaviour, ResourceContext, Stored } from "./behaviour.ts";
-import { type DraftOptions, draftsFor } from "./drafts.ts";
+import { type DraftOptions, draftsFor, settledBy } from "./drafts.ts";
 import { type Edit, type EditRecord, MAIN, winnerFirst } from "./edit.ts";
-import { EditLog } from "./edit-log.ts";
+import { type Draft, EditLog } from "./edit-log.ts";
 import { EditQueue } from "./edit-queue.ts";
 import { firstFree, NameIndex } from "./name-index.ts";
 import { withIds, withNames } from "./references.ts";
@@ -110,7 +110,8 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** The entity tag, which is `none` if the resource does not exist. */
   revisionOf(name = this.kind.kind): string {
-    return this.find(name)?.revisionId ?? "none";
+    const resource = this.find(name);
+    return resource && !this.behaviour.isDeletion?.(resource.spec) ? resource.revisionId : "none";
   }
 
   /** `If-Match` must have the tag of each. A request that changes several resources checks that first. @throws MeshError FAILED_PRECONDITION */
@@ -186,12 +187,13 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
    *
    * @throws MeshError PERMISSION_DENIED
    */
-  async prepare(spec: Spec, call: CallContext): Promise<EditRecord> {
+  async prepare(spec: Spec, call: CallContext, order: Pick<Draft, "leastVersion"> = {}): Promise<EditRecord> {
     const name = this.kind.nameOf(spec);
     const id = this.idFor(name);
     const heads = this.log.headsOf({ id, part: MAIN });
     const content = this.#format.split(this.#withIds(spec)).get(MAIN) ?? null;
-    const draft = { part: MAIN, content, heads, replaces: heads.slice(0, 1), rank: "usual" } as const;
+    const replaces = settledBy<Spec>(this, content, heads);
+    const draft = { ...order, part: MAIN, content, heads, replaces, rank: "usual" } as const;
     const [edit] = await this.log.signAll({ id, name }, [draft], call);
     return (edit as Edit).record;
   }
@@ -297,7 +299,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 
   /** See `Behaviour.present`. */
   present(spec: Spec | null | undefined): object | null {
-    return spec ? (this.behaviour.present?.(spec) ?? spec) : null;
+    return !spec || this.behaviour.isDeletion?.(spec) ? null : (this.behaviour.present?.(spec) ?? spec);
   }
 
   pageOf(name: string): string {

@@ -31,7 +31,8 @@ export function withResources<Own extends object>(
     procedures: [
       ...stores.flatMap(standardProcedures).filter(({ definition }) => !replaced.has(definition)),
       ...stores.map(historyProcedure),
-      ...stores.flatMap(fileImplementations),
+      // A kind without verbs is in no contract, so `pictl` has no section for it.
+      ...stores.filter(({ kind }) => Object.keys(kind.procedures).length > 0).flatMap(fileImplementations),
       ...backups.map(({ procedure }) => procedure),
       ...(own.procedures ?? []),
     ],

@@ -54,6 +54,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     address,
     apps,
     clusters,
+    deployments,
     offers,
     pins,
     mandate: (from, rule, action) => home.rules.mandate({ from, rule, action }),

@@ -302,7 +302,8 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
   deployment: {
     async make(scene) {
       await createCluster(scene);
-      await deploy(scene, "hello");
+      for (const name of ["hello", "gone"]) await deploy(scene, name);
+      await scene.send("DELETE", "deployments/gone");
     },
     whenLapsed: persists,
     backup: { part: "deployments" },
@@ -314,14 +315,6 @@ export const signedKinds: Readonly<Record<string, SignedKind>> = {
     whenLapsed: persists,
     backup: { part: "deployments" },
     unsignedAfterRestore: CLUSTER,
-  },
-  "deployment-deletion": {
-    async make(scene) {
-      await deploy(scene, "gone");
-      await scene.send("DELETE", "deployments/gone");
-    },
-    whenLapsed: persists,
-    backup: { omitted: "log" },
   },
   "backup-deletion": {
     async make({ send }) {

@@ -3,7 +3,7 @@ import type { AppsFeature } from "@pi-controller/apps";
 import { firewallPorts, hasVolumes } from "@pi-controller/apps/firewall-ports";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Clusters } from "@pi-controller/clusters";
-import { hasDeployments } from "@pi-controller/deployments";
+import type { DeploymentsFeature } from "@pi-controller/deployments";
 import type { Feature } from "@pi-controller/feature";
 import { firewallFeature, peerPorts } from "@pi-controller/firewall";
 import { watchDpkg } from "@pi-controller/hosts/package";
@@ -32,6 +32,7 @@ interface MachineNeeds {
   readonly address: MeshAddressFeature;
   readonly apps: AppsFeature;
   readonly clusters: Clusters;
+  readonly deployments: DeploymentsFeature;
   readonly offers: ServiceOffers;
   readonly pins: PinsFeature;
   readonly mandate: RulesPort["mandate"];
@@ -148,7 +149,7 @@ function createDebianUpdates(
 function createFirewall(
   member: Member,
   context: ContextFactory,
-  { address, clusters, offers }: MachineNeeds,
+  { address, clusters, deployments, offers }: MachineNeeds,
 ): Feature {
   const appsContext = context(manifests.apps);
   return firewallFeature(context(manifests.firewall), {
@@ -159,7 +160,7 @@ function createFirewall(
     apps: firewallPorts(
       member.documents,
       appsContext.settings.appsTransferPort,
-      () => hasDeployments(member.documents) || hasVolumes(member.documents, appsContext.nodes.all()),
+      () => deployments.hasDeployments() || hasVolumes(member.documents, appsContext.nodes.all()),
     ),
   });
 }

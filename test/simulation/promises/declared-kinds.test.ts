@@ -33,8 +33,8 @@ it("finds every declaration in a contract", () => {
     "!(*.test|*.fixture|*.example).ts",
     /const (\w+) = (?:plainKind\(\s*)?defineResource\(/g,
   );
-  // Users see that record only as a device's name, and change it with `devices.rename`.
-  const internal = ["deviceNames"];
+  // Users change these only through their features' own procedures, such as `devices.rename`.
+  const internal = ["deploymentRecords", "deviceNames"];
   expect([...declared.map(({ exportedAs }) => exportedAs), ...internal].toSorted()).toEqual(names.toSorted());
 });
 

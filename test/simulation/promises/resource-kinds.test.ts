@@ -46,7 +46,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
   "It is only read from old data": ["device-deletion", "rule-withdrawal"],
-  "Its history keeps the loser": ["deployment", "deployment-deletion", "flag"],
+  "Its history keeps the loser": ["deployment", "flag"],
   "It records an act, and is no setting": [
     "backup-deletion",
     "cluster-removal",

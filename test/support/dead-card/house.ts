@@ -20,7 +20,6 @@ const NOT_BUILT: Readonly<Record<string, readonly string[]>> = {
   "needs a cluster, which has backups of its own": [
     "deployment",
     "deployment-backup-policy",
-    "deployment-deletion",
     "service-offer",
     "cluster-removal",
   ],

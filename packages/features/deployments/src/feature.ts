@@ -10,16 +10,20 @@ import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster, reportFreeStorage, reportUptime } from "./planning/node-procedures.ts";
 import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
 import type { ClusterApp } from "./registry/cluster-apps.ts";
+import {
+  createDeploymentRecords,
+  type DeploymentRecords,
+  isDeletion,
+} from "./registry/deployment-records.ts";
 import type { DeploymentStore } from "./registry/deployment-store.ts";
 import { type LazyRegistry, registryBackupPart, registryProcedures } from "./registry/entry-points.ts";
 import { type ImageUser, imageUsers } from "./registry/image-users.ts";
 import { createPackageVersions } from "./registry/package-versions.ts";
 import { RecordWatch } from "./registry/record-watch.ts";
-import { SIGNED_COLLECTIONS } from "./registry/records.ts";
 import type { Registry } from "./registry/registry.ts";
-import { createSignedRegistry, type SignedRegistry } from "./registry/signed-registry.ts";
 
 export interface DeploymentsFeature extends Feature {
+  readonly hasDeployments: () => boolean;
   /** The images that deployments run, or may roll back to. */
   readonly imageUsers: () => Promise<ImageUser[]>;
   /** By host name, the deployment that has it. */
@@ -35,15 +39,14 @@ export interface DeploymentsFeature extends Feature {
 
 /** Turns packages into services on clusters. Everything but the signed records and `RecordWatch` is imported on first use. */
 export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
-  const signed = createSignedRegistry(context);
-  const signedRecords = [signed.revisions, signed.deletions];
+  const records = createDeploymentRecords(context);
   const packages = createPackageVersions(context, async () => (await registry.load()).packages);
   const policies: Policies = createPolicies(
     context,
     (target) => ports.repositories.nodeOfTarget(target),
     async (policy) => (await backups.load()).api.checkPolicy(policy),
   );
-  const store = new LazyService("deployments", () => createStore(context, signed));
+  const store = new LazyService("deployments", () => createStore(context, records));
   const components = async (): Promise<DeploymentsComponents> => ({
     ...context,
     ...ports,
@@ -77,19 +80,16 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
       return loadedRegistry;
     },
     isEmpty: () =>
-      store.loaded === undefined &&
-      packages.all().length === 0 &&
-      SIGNED_COLLECTIONS.every(
-        (collection) => context.documents.mesh.collection(collection).all().length === 0,
-      ),
+      store.loaded === undefined && packages.all().length === 0 && records.log.ids().length === 0,
   };
   const watch = new RecordWatch({
     ...context,
     ...ports,
+    records,
     onClusterUsed: () => Promise.all([cluster.load(), gateway.watchReplicas()]),
   });
 
-  return withResources([packages, policies], {
+  return withResources([packages, policies, records], {
     procedures: [
       ...registryProcedures(registry),
       ...backupEntries.procedures,
@@ -103,6 +103,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
       onRequest: () => listProblems({ ...context, ...ports }, registry),
     },
     backupParts: [registryBackupPart(registry, () => backups.load())],
+    hasDeployments: () => records.all().some(({ spec }) => !isDeletion(spec)),
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
     async hosts() {
       const all = registry.isEmpty() ? [] : (await store.load()).all();
@@ -128,8 +129,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     },
     relays: gateway.relays,
     metrics: gateway.metrics,
-    signedRecords,
-    services: [...signedRecords, store, gateway.service, backups, ...backupEntries.services, cluster, watch],
+    services: [store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   } satisfies DeploymentsFeature);
 }
 
@@ -149,11 +149,14 @@ function uncheckedBackups({ ownNode }: DeploymentsPorts, registry: LazyRegistry)
   return cluster === undefined || registry.isEmpty() ? [] : [{ undecided: `app backup ${cluster}/*` }];
 }
 
-async function createStore(context: DeploymentsContext, signed: SignedRegistry): Promise<DeploymentStore> {
+async function createStore(
+  context: DeploymentsContext,
+  records: DeploymentRecords,
+): Promise<DeploymentStore> {
   const module = await import("./registry/deployment-store.ts");
   return new module.DeploymentStore({
     ...context,
-    signed,
+    records,
     onOverruled: ({ createdBy, kind, name, number }, clusters) =>
       context.events.emit("deployments.change.overruled", {
         node: context.nodes.self,

@@ -1,3 +1,2 @@
 export { type DeploymentsFeature, deploymentsFeature } from "./feature.ts";
 export type { DeploymentsPorts } from "./ports.ts";
-export { hasDeployments } from "./registry/records.ts";

@@ -260,7 +260,7 @@ export class DeploymentApi {
     const followsFailure = (previous && hasFailed(previous, reports)) || undefined;
     const { base, origin } = from ?? {};
     const revision: NewRevision = { request, plan, restores, fallback, followsFailure, base, origin, inUse };
-    const { number } = await deployments.addRevision(revision, call);
+    const number = await deployments.addRevision(revision, call);
     const data = {
       deployment: id,
       revision: number,

@@ -1,28 +1,36 @@
+import { type Edit, MAIN } from "@pi-controller/feature/resources";
+import type { CallContext } from "@pi-controller/procedures";
 import { Emitter, Reconciler, type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
+import { parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { planSchema } from "../contract/plan.ts";
+import { formerAncestorsOf } from "../migrations/deployments.ts";
 import type { DeploymentsContext } from "../ports.ts";
 import {
-  assembleDeployments,
-  clustersOf,
-  type Entry,
-  latestNumber,
-  nextAncestors,
-  obsoleteDeletions,
-  overruledToKeep,
-  revisionsToKeep,
-} from "./history.ts";
+  clustersUsedBy,
+  type DeploymentRecords,
+  type DeploymentSpec,
+  isDeletion,
+} from "./deployment-records.ts";
+import { clustersOf, deploymentOf, type Entry, earlierEntries, latestNumber } from "./history.ts";
 import { deploymentRequestSchema } from "./model.ts";
-import { authorShape, contentReader, type Signer, textOf } from "./record-content.ts";
-import type { Ancestors, SignedRecord } from "./records.ts";
+import { asStepOf } from "./package-store.ts";
 import type { Deletion, Deployments, Revision, StoredDeployment } from "./revisions.ts";
-import { type EntryHeader, revisionKey, type SignedRegistry } from "./signed-registry.ts";
 
 /** Keeps a forged record from using up the revision numbers. */
 const MAX_UNVERIFIED_NUMBER = 1_000_000;
+/** A cluster that is offline for more deletions than these misses the oldest. */
+const MAX_DELETIONS = 500;
 
-const entryShape = { name: z.string(), number: z.int().min(1), id: z.string(), ...authorShape };
-const revisionSchema: z.ZodType<Revision> = z.strictObject({
+const entryShape = {
+  name: z.string(),
+  number: z.int().min(1),
+  id: z.string(),
+  version: z.int(),
+  createdBy: z.string(),
+  createdAtMs: z.int().min(0).max(Date.UTC(9999, 0)),
+};
+const revisionSchema = z.strictObject({
   ...entryShape,
   kind: z.literal("revision"),
   request: deploymentRequestSchema,
@@ -33,16 +41,19 @@ const revisionSchema: z.ZodType<Revision> = z.strictObject({
   origin: z.string().optional(),
   base: z.int().optional(),
 });
-const deletionSchema: z.ZodType<Deletion> = z.strictObject({
+const deletionSchema = z.strictObject({
   ...entryShape,
   kind: z.literal("deletion"),
   deletesObjects: z.boolean(),
   deletesVolumes: z.literal(true).optional(),
 });
+const entrySchema: z.ZodType<Entry> = z.discriminatedUnion("kind", [revisionSchema, deletionSchema]);
+/** The latest entry has the version of its edit. */
+const newRevisionSchema = revisionSchema.omit({ version: true });
 
 export interface DeploymentStoreComponents
   extends Pick<DeploymentsContext, "clock" | "logger" | "newId" | "now" | "random"> {
-  readonly signed: Pick<SignedRegistry, "deletions" | "revisions">;
+  readonly records: DeploymentRecords;
   /**
    * Called when an entry loses to a concurrent change, except for those that had lost before the start.
    *
@@ -60,38 +71,37 @@ export interface NewRevision
   readonly inUse: readonly number[];
 }
 
-/** Reads and writes the signed deployments in the mesh document. Callers make one change at a time. */
+/** Reads the records as revisions and deletions, and adds those. Callers make one change at a time. */
 export class DeploymentStore implements Deployments, Service {
   readonly name = "deployments";
   readonly #components: DeploymentStoreComponents;
-  readonly #revisionOf: (record: SignedRecord) => Revision | undefined;
-  readonly #deletionOf: (record: SignedRecord) => Deletion | undefined;
+  readonly #deployments = new Map<string, StoredDeployment>();
+  /** The names whose records have changed since they were read. */
+  readonly #outdated = new Set<string>();
   readonly #changes: Emitter<readonly string[]>;
   readonly #passes: Reconciler;
   readonly #subscriptions = new Subscriptions();
-  /** Kept by entry, because the latest entries count even after their records are gone. */
-  readonly #hints = new WeakMap<Entry, Pick<SignedRecord, "ancestors" | "clusters">>();
-  /** The records that this node cannot verify or read. Nothing in them can be trusted. */
-  #unverified: readonly EntryHeader[] = [];
-  #deployments: ReadonlyMap<string, StoredDeployment> = new Map();
   #isStarted = false;
 
   constructor(components: DeploymentStoreComponents) {
-    const warn = (error: unknown): void => components.logger.warn({ error }, "Could not read deployments");
     this.#components = components;
-    this.#revisionOf = contentReader(revisionSchema, components.logger);
-    this.#deletionOf = contentReader(deletionSchema, components.logger);
-    this.#changes = new Emitter(warn);
+    this.#changes = new Emitter((error) => components.logger.warn({ error }, "Could not read deployments"));
     this.#passes = new Reconciler(components, {
-      pass: () => this.#read(),
+      pass: () => this.#readOutdated(),
       failureMessage: "Could not read deployments",
     });
   }
 
   async start(): Promise<void> {
-    const trigger = (): void => this.#passes.trigger();
-    const { deletions, revisions } = this.#components.signed;
-    this.#subscriptions.add(revisions.observe(trigger), deletions.observe(trigger));
+    const { records } = this.#components;
+    await records.log.adopt();
+    for (const name of records.log.ids()) this.#outdated.add(name);
+    this.#subscriptions.add(
+      records.observe((name) => {
+        if (name !== undefined) this.#outdated.add(name);
+        this.#passes.trigger();
+      }),
+    );
     await this.#refresh();
     this.#isStarted = true;
   }
@@ -103,7 +113,7 @@ export class DeploymentStore implements Deployments, Service {
   }
 
   all(): readonly StoredDeployment[] {
-    return [...this.#deployments.values()];
+    return [...this.#deployments.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   get(name: string): StoredDeployment | undefined {
@@ -114,89 +124,86 @@ export class DeploymentStore implements Deployments, Service {
     return this.#changes.on(listener);
   }
 
+  /** The characters that the records take in the mesh document. */
+  length(): number {
+    const heads = this.#components.records.log.ids().flatMap((name) => this.#headsOf(name));
+    return heads.reduce((sum, { record }) => sum + JSON.stringify(record).length, 0);
+  }
+
   /**
-   * Other nodes may have accepted a record that this one cannot verify: it comes from a newer version, or was put up for
+   * Other nodes may run an entry that this one cannot verify or read: it comes from a newer version, or was put up for
    * review before this node saw it.
    *
-   * @returns the number of such a record, if it is newer than all verified ones
+   * @returns the number of such an entry, if it is newer than all others
    */
   unverifiedNumber(name: string): number | undefined {
-    const numbers = this.#unverified
-      .filter((claim) => claim.name === name && claim.number > latestNumber(this.get(name)))
-      .map(({ number }) => number)
+    const { records } = this.#components;
+    const unreadable = this.#headsOf(name)
+      .slice(0, 1)
+      .filter((edit) => this.#entryOf(edit) === undefined);
+    const numbers = [...unreadable, ...records.log.unverified().filter(({ id }) => id === name)]
+      .flatMap((edit) => records.specWith(edit)?.entry.number ?? [])
       .filter((number) => number <= MAX_UNVERIFIED_NUMBER);
     return numbers.length === 0 ? undefined : Math.max(...numbers);
   }
 
   nextNumber(name: string): number {
-    return (this.unverifiedNumber(name) ?? latestNumber(this.get(name))) + 1;
+    const deployment = this.get(name);
+    const lost = deployment?.overruled.map(({ number }) => number) ?? [];
+    return Math.max(latestNumber(deployment), this.unverifiedNumber(name) ?? 0, ...lost) + 1;
   }
 
-  /** @throws MeshError as `SignedCollection.put` */
-  async addRevision({ inUse, ...content }: NewRevision, call: Signer): Promise<Revision> {
+  /** @returns its number @throws MeshError as `ResourceStore.edit` */
+  addRevision({ inUse, ...content }: NewRevision, call: CallContext): Promise<number> {
     const { name } = content.request;
-    const revision: Revision = { kind: "revision", ...this.#nextEntry(name, call), ...content };
-    const planned = content.plan.units.map(({ cluster }) => cluster);
-    const clusters = [...new Set([...this.#clustersOf(name), ...planned])];
-    const { overruled = [], revisions = [] } = this.get(name) ?? {};
-    const kept = [
-      ...revisionsToKeep(revisions, [...inUse, content.fallback ?? 0]),
-      ...overruledToKeep(overruled, revision.number),
-    ];
-    const { signed } = this.#components;
-    const text = textOf(revisionSchema, revision);
-    await signed.revisions.put({ text, clusters, ancestors: this.#nextAncestors(name) }, call);
-    await this.#prune(revision, kept);
-    // An overruled deletion would take effect again once no record shows that it was overruled.
-    const expired = overruled.filter((entry) => !kept.includes(entry)).map(({ id }) => id);
-    const deletion = await signed.deletions.get(name);
-    if (deletion !== undefined && expired.includes(deletion.id)) await signed.deletions.delete(name);
-    await this.#refresh();
-    return revision;
+    return this.#add(name, call, (common) => {
+      const entry = parseInput(newRevisionSchema, { ...common, kind: "revision", ...content }, "record");
+      const earlier = earlierEntries(this.get(name) ?? deploymentOf(name, []), entry, inUse);
+      return { entry, earlier: earlier.map((each) => ({ ...each })), clusters: clustersOf(content.plan) };
+    });
   }
 
-  /** @throws MeshError as `SignedCollection.put` */
+  /** @throws MeshError as `ResourceStore.edit` */
   async delete(
     name: string,
     scope: Pick<Deletion, "deletesObjects" | "deletesVolumes">,
-    call: Signer,
+    call: CallContext,
   ): Promise<void> {
-    const deletion: Deletion = { kind: "deletion", ...this.#nextEntry(name, call), ...scope };
-    const hints = { clusters: this.#clustersOf(name), ancestors: this.#nextAncestors(name) };
-    const { deletions } = this.#components.signed;
-    await deletions.put({ text: textOf(deletionSchema, deletion), ...hints }, call);
-    await this.#prune(deletion, []);
-    const all = (await deletions.read()).inEffect.flatMap(({ record }) => this.#deletionOf(record) ?? []);
-    await Promise.all(obsoleteDeletions(all).map((each) => deletions.delete(each.name)));
+    await this.#add(name, call, (common) => ({
+      entry: { ...common, kind: "deletion", ...scope },
+      earlier: [],
+      clusters: [],
+    }));
+    const { records } = this.#components;
+    const deleted = records.all().filter(({ spec }) => isDeletion(spec));
+    for (const oldest of deleted.sort((a, b) => b.version - a.version).slice(MAX_DELETIONS))
+      await records.delete(oldest.name, asStepOf(call));
+  }
+
+  /** @param complete adds the entry's content, and the clusters that it starts to use @returns the entry's number */
+  async #add(
+    name: string,
+    call: CallContext,
+    complete: (
+      common: Pick<Entry, "createdAtMs" | "createdBy" | "id" | "name" | "number">,
+    ) => Omit<DeploymentSpec, "name">,
+  ): Promise<number> {
+    const { newId, now, records } = this.#components;
+    let number = 0;
+    const update = async (): Promise<DeploymentSpec> => {
+      await this.#refresh();
+      const { deletion, revisions = [] } = this.get(name) ?? {};
+      const createdAtMs = Math.max(
+        Math.round(now()),
+        ((revisions.at(-1) ?? deletion)?.createdAtMs ?? -1) + 1,
+      );
+      number = this.nextNumber(name);
+      const spec = complete({ name, number, id: newId(), createdBy: call.requester.userName, createdAtMs });
+      return { ...spec, name, clusters: [...new Set([...clustersUsedBy(records, name), ...spec.clusters])] };
+    };
+    await records.edit(name, update, asStepOf(call));
     await this.#refresh();
-  }
-
-  #nextEntry(name: string, call: Signer): Omit<Deletion, "deletesObjects" | "kind"> {
-    const { newId, now } = this.#components;
-    const number = this.nextNumber(name);
-    const { deletion, revisions = [] } = this.get(name) ?? {};
-    const createdAtMs = Math.max(Math.round(now()), ((revisions.at(-1) ?? deletion)?.createdAtMs ?? -1) + 1);
-    return { name, number, id: newId(), createdBy: call.requester.userName, createdAtMs };
-  }
-
-  #nextAncestors(name: string): Ancestors {
-    return nextAncestors(this.get(name), (entry) => this.#hints.get(entry)?.ancestors);
-  }
-
-  /** Every cluster that the deployment has used. */
-  #clustersOf(name: string): string[] {
-    const { deletion, revisions = [] } = this.get(name) ?? {};
-    const entries = [...(deletion ? [deletion] : []), ...revisions];
-    return [...new Set(entries.flatMap((entry) => this.#hints.get(entry)?.clusters ?? []))];
-  }
-
-  /** Deletes the records of the revisions before an entry, including overruled ones. */
-  async #prune({ name, number }: Entry, kept: readonly Entry[]): Promise<void> {
-    const { revisions } = this.#components.signed;
-    const expired = (await revisions.read()).inEffect.filter(
-      (each) => each.name === name && each.number < number && !kept.some(({ id }) => id === each.id),
-    );
-    await Promise.all(expired.map((each) => revisions.delete(revisionKey(each))));
+    return number;
   }
 
   async #refresh(): Promise<void> {
@@ -204,42 +211,69 @@ export class DeploymentStore implements Deployments, Service {
     await this.#passes.settled();
   }
 
-  async #read(): Promise<void> {
-    const before = this.#deployments;
-    const { entries, unverified } = await this.#readEntries();
-    this.#unverified = unverified;
-    this.#deployments = assembleDeployments(entries, before, (entry) => this.#hints.get(entry)?.ancestors);
-    const changed = this.all().filter((deployment) => deployment !== before.get(deployment.name));
-    if (changed.length > 0) this.#changes.emit(changed.map(({ name }) => name));
-    if (!this.#isStarted) return;
-    for (const { name, overruled, revisions } of changed) {
-      const reported = before.get(name)?.overruled.map(({ id }) => id) ?? [];
-      for (const entry of overruled.filter(({ id }) => !reported.includes(id))) {
+  async #readOutdated(): Promise<void> {
+    // A Set's iterator also visits what is added meanwhile.
+    for (const name of this.#outdated) {
+      this.#outdated.delete(name);
+      const deployment = await this.#read(name);
+      const reported = this.get(name)?.overruled.map(({ id }) => id) ?? [];
+      if (deployment === undefined) this.#deployments.delete(name);
+      else this.#deployments.set(name, deployment);
+      this.#changes.emit([name]);
+      if (!this.#isStarted || deployment === undefined) continue;
+      for (const entry of deployment.overruled.filter(({ id }) => !reported.includes(id))) {
         const lostPlan = entry.kind === "revision" ? entry.plan : undefined;
-        this.#components.onOverruled(entry, clustersOf(lostPlan, revisions.at(-1)?.plan));
+        this.#components.onOverruled(entry, clustersOf(lostPlan, deployment.revisions.at(-1)?.plan));
       }
     }
   }
 
-  async #readEntries(): Promise<{ entries: Entry[]; unverified: EntryHeader[] }> {
-    const { deletions, revisions } = this.#components.signed;
-    const entries: Entry[] = [];
-    const unverified: EntryHeader[] = [];
-    for (const [records, contentOf] of [
-      [revisions, this.#revisionOf],
-      [deletions, this.#deletionOf],
-    ] as const) {
-      const { ignored, inEffect } = await records.read();
-      unverified.push(...ignored);
-      for (const header of inEffect) {
-        const entry = contentOf(header.record);
-        if (entry === undefined) unverified.push(header);
-        else {
-          entries.push(entry);
-          this.#hints.set(entry, header.record);
-        }
-      }
+  async #read(name: string): Promise<StoredDeployment | undefined> {
+    const [winner, ...losers] = this.#headsOf(name);
+    if (winner === undefined) return undefined;
+    const carried = this.#entriesOf(winner, []);
+    const isWhole = winner.content?.["earlier"] !== undefined && !carried.includes(undefined);
+    const entries = isWhole ? carried : this.#entriesOf(winner, await this.#historyOf(name));
+    const readable = entries.filter((entry) => entry !== undefined);
+    const lost = losers.flatMap((edit) => this.#entryOf(edit) ?? []);
+    return readable.length === 0 ? undefined : deploymentOf(name, readable, lost);
+  }
+
+  /** The entries of an edit, oldest first, and undefined for each that is unknown. An unreadable edit leaves its parent in force. */
+  #entriesOf(edit: Edit, history: readonly Edit[]): (Entry | undefined)[] {
+    if (edit.content === null) return [];
+    const own = this.#entryOf(edit);
+    if (own === undefined) {
+      const parent = history.find(({ digest }) => digest === edit.parent);
+      return parent === undefined ? [undefined] : this.#entriesOf(parent, history);
     }
-    return { entries, unverified };
+    const earlier = this.#components.records.specWith(edit)?.earlier;
+    if (earlier === undefined)
+      return [...formerAncestorsOf(own.id, history).map((each) => this.#entryOf(each)), own];
+    const known = history.flatMap((each) => this.#entryOf(each) ?? []);
+    const copies = earlier.map(
+      (copy) =>
+        entrySchema.safeParse({ ...copy, name: own.name }).data ?? known.find(({ id }) => id === copy.id),
+    );
+    return [...copies, own];
+  }
+
+  /** @returns undefined if this release cannot read it */
+  #entryOf(edit: Edit): Entry | undefined {
+    const entry = this.#components.records.specWith(edit)?.entry;
+    return entrySchema.safeParse({ ...entry, name: edit.id, version: edit.version }).data;
+  }
+
+  #headsOf(name: string): readonly Edit[] {
+    return this.#components.records.log.headsOf({ id: name, part: MAIN });
+  }
+
+  /** A damaged history must not keep the latest revision from running. */
+  #historyOf(name: string): Promise<Edit[]> {
+    const { logger, records } = this.#components;
+    return records.log.history(name).catch((error: unknown) => {
+      logger.warn({ deployment: name, error }, "Could not read the earlier revisions of a deployment");
+      return [];
+    });
   }
 }

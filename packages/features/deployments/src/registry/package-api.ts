@@ -1,20 +1,19 @@
-import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import type { CallContext } from "@pi-controller/procedures";
 import type { SerialQueue } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { AppliedPackage, PackageSummary, PackageView } from "../contract/packages.ts";
+import type { DeploymentStore } from "./deployment-store.ts";
 import { parseFile } from "./format/file.ts";
 import type { Package } from "./model.ts";
 import { findPackage, requireUnused, usersOf, versionsOf } from "./package-rules.ts";
 import { type PackageStore, packageOf } from "./package-store.ts";
 import type { PackageVersion } from "./package-versions.ts";
 import { requireRoom } from "./quota.ts";
-import type { Deployments } from "./revisions.ts";
 import { packageSummary, packageView } from "./views.ts";
 
-export interface PackageApiComponents extends Pick<SignedCollectionComponents, "documents"> {
+export interface PackageApiComponents {
   readonly packageStore: PackageStore;
-  readonly deployments: Deployments;
+  readonly deployments: Pick<DeploymentStore, "all" | "length">;
   /** Shared with deployments, so that a package is not deleted while it is being deployed. */
   readonly changes: SerialQueue;
 }

@@ -71,8 +71,8 @@ export function contentOf({ createdAtMs: _at, createdBy: _by, ...content }: Stor
   return content;
 }
 
-/** The request has already begun its change, and its revision is not that of a package. */
-function asStepOf({
+/** The request has already begun its change, and its revision is not that of a record. */
+export function asStepOf({
   beginChange: _begin,
   ifMatch: _ifMatch,
   tell: _tell,

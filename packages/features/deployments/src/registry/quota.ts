@@ -1,12 +1,14 @@
-import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { MeshError } from "@pi-controller/schema";
-import type { PackageStore } from "./package-store.ts";
-import { SIGNED_COLLECTIONS } from "./records.ts";
 
 /** A record of the mesh document holds 64 Ki characters, including the signature. */
-const MAX_DEFINITION_LENGTH = 56 * 1024;
+export const MAX_DEFINITION_LENGTH = 56 * 1024;
 /** Half of the mesh document, so that the roster and the other features always have room. */
 export const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
+
+/** A record holds the JSON text as a string, which escapes it once more. */
+export function storedLength(value: object): number {
+  return JSON.stringify(JSON.stringify(value)).length;
+}
 
 /**
  * Checks that new packages or revisions can be stored.
@@ -15,20 +17,13 @@ export const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
  * @throws MeshError INVALID_ARGUMENT if one is too large; RESOURCE_EXHAUSTED if the registry is full
  */
 export function requireRoom(
-  {
-    documents,
-    packageStore,
-  }: Pick<SignedCollectionComponents, "documents"> & { readonly packageStore: Pick<PackageStore, "length"> },
+  { deployments, packageStore }: Readonly<Record<"deployments" | "packageStore", { length(): number }>>,
   added: ReadonlyMap<string, object>,
 ): void {
   if (added.size === 0) return;
-  let total = SIGNED_COLLECTIONS.flatMap((collection) => documents.mesh.collection(collection).all()).reduce(
-    (sum, { signature, text }) => sum + signature.length + text.length,
-    packageStore.length(),
-  );
+  let total = deployments.length() + packageStore.length();
   for (const [name, value] of added) {
-    // The record holds the JSON text as a string, which escapes it once more.
-    const { length } = JSON.stringify(JSON.stringify(value));
+    const length = storedLength(value);
     if (length > MAX_DEFINITION_LENGTH) {
       const problem = `it has ${length} characters, and the limit is ${MAX_DEFINITION_LENGTH}`;
       throw new MeshError("INVALID_ARGUMENT", `${name} is too large to store: ${problem}`);

@@ -1,12 +1,11 @@
-import type { SignedCollectionComponents } from "@pi-controller/feature/signed-collection";
 import { Reconciler, type Service, Subscriptions } from "@pi-controller/runtime";
 import type { DeploymentsContext, DeploymentsPorts } from "../ports.ts";
-import { SIGNED_COLLECTIONS } from "./records.ts";
+import { clustersUsedBy, type DeploymentRecords } from "./deployment-records.ts";
 
 export interface RecordWatchComponents
-  extends Pick<SignedCollectionComponents, "documents" | "logger">,
-    Pick<DeploymentsContext, "caughtUp" | "clock" | "random">,
+  extends Pick<DeploymentsContext, "caughtUp" | "clock" | "logger" | "random">,
     Pick<DeploymentsPorts, "ownNode"> {
+  readonly records: DeploymentRecords;
   /** Called after each change while a deployment uses, or has used, this node's cluster; but not before `caughtUp`. */
   readonly onClusterUsed: () => Promise<unknown>;
 }
@@ -29,12 +28,9 @@ export class RecordWatch implements Service {
   }
 
   async start(): Promise<void> {
-    const { caughtUp, documents, ownNode } = this.#components;
+    const { caughtUp, ownNode, records } = this.#components;
     const trigger = (): void => this.#passes.trigger();
-    this.#subscriptions.add(
-      ownNode.observe(trigger),
-      ...SIGNED_COLLECTIONS.map((collection) => documents.mesh.collection(collection).observe(trigger)),
-    );
+    this.#subscriptions.add(ownNode.observe(trigger), records.observe(trigger));
     trigger();
     void caughtUp.then(() => {
       this.#isCaughtUp = true;
@@ -49,16 +45,12 @@ export class RecordWatch implements Service {
   }
 
   async #pass(): Promise<void> {
-    const { documents, onClusterUsed, ownNode } = this.#components;
+    const { onClusterUsed, ownNode, records } = this.#components;
     const cluster = ownNode.get()?.cluster.id;
-    if (cluster === undefined) return;
-    const isClusterUsed = SIGNED_COLLECTIONS.some((collection) =>
-      documents.mesh
-        .collection(collection)
-        .all()
-        .some(({ clusters }) => clusters?.includes(cluster)),
-    );
     // A leader with outdated records would roll out a revision that has been replaced or deleted.
-    if (isClusterUsed && this.#isCaughtUp) await onClusterUsed();
+    if (cluster === undefined || !this.#isCaughtUp) return;
+    await records.log.adopt();
+    if (records.log.ids().some((name) => clustersUsedBy(records, name).includes(cluster)))
+      await onClusterUsed();
   }
 }

@@ -12,13 +12,12 @@ import type { Plan } from "../contract/plan.ts";
 import type { ClusterReport } from "../rollout/unit-status.ts";
 import { RegistryBackup } from "./backup.ts";
 import { DeploymentApi } from "./deployment-api.ts";
+import { createDeploymentRecords } from "./deployment-records.ts";
 import { DeploymentStore } from "./deployment-store.ts";
 import type { DeploymentRequest } from "./model.ts";
 import { PackageApi } from "./package-api.ts";
 import { PackageStore } from "./package-store.ts";
 import { createPackageVersions } from "./package-versions.ts";
-import { type SignedRecord } from "./records.ts";
-import { createSignedRegistry } from "./signed-registry.ts";
 
 const mock = (): Mock<(...args: unknown[]) => never> => vi.fn();
 
@@ -47,7 +46,7 @@ export function planOf({ requirements, targetClusters }: DeploymentRequest): Pla
 
 /**
  * @param collections another node's collections, to join its mesh
- * @param lastId the node's ids continue from this one
+ * @param lastId the node's ids continue from this one, which is also its time
  */
 export async function startNode(collections = new Map<string, Collection<object>>(), lastId = 0) {
   const collection = <T extends object>({ name }: { name: string }): Collection<T> => {
@@ -69,7 +68,7 @@ export async function startNode(collections = new Map<string, Collection<object>
     clock: new VirtualClock(),
     logger: silentLogger,
     random: seededRandom(1),
-    now: () => 0,
+    now: () => lastId,
     newId: () => String(++ids).padStart(4, "0"),
     documents: { mesh: { collection, transact } },
     onOverruled: mock(),
@@ -77,15 +76,14 @@ export async function startNode(collections = new Map<string, Collection<object>
     signatures: users.forNode(),
     calls: { call: mock() },
   };
-  const context = { ...peer, signed: createSignedRegistry(peer) };
-  const nodes = { self: "node-a-0000", all: () => [] };
-  const versions = createPackageVersions(
-    { ...peer, nodes, ownEdits: new MemoryEdits() } as unknown as ResourceContext,
-    async (): Promise<PackageApi> => apis.packages,
-  );
-  for (const records of [context.signed.revisions, context.signed.deletions, versions.log]) {
-    await records.start();
-    onTestFinished(() => records.stop());
+  const nodes = { self: `node-${String(lastId).padStart(6, "0")}`, all: () => [] };
+  const resourceContext = { ...peer, nodes, ownEdits: new MemoryEdits() } as unknown as ResourceContext;
+  const records = createDeploymentRecords(resourceContext);
+  const context = { ...peer, records };
+  const versions = createPackageVersions(resourceContext, async (): Promise<PackageApi> => apis.packages);
+  for (const { log } of [records, versions]) {
+    await log.start();
+    onTestFinished(() => log.stop());
   }
   const store = new DeploymentStore(context);
   await store.start();
@@ -112,7 +110,8 @@ export async function startNode(collections = new Map<string, Collection<object>
     store,
     versions,
     backup: new RegistryBackup(components, apis),
-    records: collection<SignedRecord>,
+    records,
+    collection,
     upload: (source: string) => apis.packages.apply({ source, dryRun: false }, admin),
     apply: (source: string, options = {}, user = admin) =>
       apis.deployments.apply({ source, dryRun: false, force: false, ...options }, user),

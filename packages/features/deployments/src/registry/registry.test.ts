@@ -1,15 +1,33 @@
 // Packages and deployments through their APIs, on a mesh document in memory.
 
+import { hash } from "node:crypto";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
-import { undo } from "@pi-controller/feature/resources";
+import { MAIN, undo, withResources } from "@pi-controller/feature/resources";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { historyRows } from "../contract/deployments.ts";
+import type { ClusterReport } from "../rollout/unit-status.ts";
 import { restorePackage, savedSchema } from "./backup-format.ts";
-import { type Entry, revisionsToKeep } from "./history.ts";
 import { RecordWatch } from "./record-watch.ts";
-import { deletionsCollection, revisionsCollection, type SignedRecord } from "./records.ts";
 import { admin, app, startNode, users, userWith } from "./registry.fixture.ts";
 import type { Revision } from "./revisions.ts";
+
+type Node = Awaited<ReturnType<typeof startNode>>;
+
+const HELLO_KEY = hash("sha256", JSON.stringify(["hello", MAIN]), "base64url").slice(0, 22);
+
+const publishedAt = (node: Node) => node.collection<{ text: string }>({ name: "resources/deployments" });
+const headsAt = ({ records }: Node) => records.log.headsOf({ id: "hello", part: MAIN });
+const featureAt = ({ records }: Node) => withResources([records], {});
+
+/** Writes an edit of `hello` as a member could. It keeps the signature of the present one. */
+async function forge(node: Node, change: (text: string) => string): Promise<void> {
+  const [record = { text: "" }] = publishedAt(node).all();
+  await publishedAt(node).put(HELLO_KEY, { ...record, text: change(record.text) });
+  await node.context.clock.advance(1);
+}
+
+const withNumber = (number: number) => (text: string) =>
+  text.replace('"number":1,', `"number":${number},`).replace('"version":1,', '"version":2,');
 
 describe("packages", () => {
   it("are created, replaced and deleted by version", async () => {
@@ -54,20 +72,17 @@ describe("packages", () => {
   });
 
   it("count toward the registry's limit", async () => {
-    const { records, upload } = await startNode();
-    await records(revisionsCollection).put("filler", {
-      text: "x".repeat(4 * 2 ** 20 - 3_000),
-      signature: "",
-    });
+    const { store, upload } = await startNode();
+    vi.spyOn(store, "length").mockReturnValue(4 * 2 ** 20 - 3_000);
     const large = (version: number) => app(version, `env:\n  A: ${"x".repeat(1_500)}`);
     await upload(large(1));
     await expect(upload(large(2))).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
   });
 
   it("are refused when the registry is full, but can still be deleted", async () => {
-    const { packages, records, upload } = await startNode();
+    const { packages, store, upload } = await startNode();
     await upload(app(1));
-    await records(revisionsCollection).put("filler", { text: "x".repeat(4 * 2 ** 20), signature: "" });
+    vi.spyOn(store, "length").mockReturnValue(4 * 2 ** 20);
     await expect(upload(app(2))).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED" });
     await packages.delete({ id: "hello" }, admin);
   });
@@ -107,13 +122,12 @@ describe("deployments", () => {
   });
 
   it("keep the last five revisions, and record an undo as a new one", async () => {
-    const { apply, deployments, store } = await startNode();
+    const { apply, deployments } = await startNode();
     for (let version = 1; version <= 6; version++) await apply(app(version));
     await deployments.undo({ id: "Hello", dryRun: false }, admin);
     const history = deployments.history("hello").items;
     expect(history.map(({ number }) => number)).toEqual([7, 6, 5, 4, 3]);
     expect(history[0]).toMatchObject({ version: "5", restores: 5 });
-    expect(revisionsToKeep(store.get("hello")?.revisions ?? [], [3])).toHaveLength(5);
     await expect(deployments.undo({ id: "hello", revision: 1, dryRun: false }, admin)).rejects.toThrow(
       "3, 4, 5",
     );
@@ -154,6 +168,55 @@ describe("deployments", () => {
     expect(await deployments.undo({ id: "hello", dryRun: false }, admin)).toMatchObject({ restores: 1 });
   });
 
+  it("count toward the registry's limit", async () => {
+    const { apply, store } = await startNode();
+    await apply(app(1, `env:\n  A: ${"x".repeat(10_000)}`));
+    expect(store.length()).toBeGreaterThan(10_000);
+  });
+
+  it("give a new node the last deletion, the running revision and the recent ones", async () => {
+    const { apply, collections, deployments, reports, store } = await startNode();
+    await apply(app(1));
+    await deployments.delete({ id: "hello", deleteObjects: true }, admin);
+    await apply(app(3));
+    const status = { revision: store.get("hello")?.revisions[0], hasPassed: true, failure: null };
+    reports.push({ cluster: "home", isReachable: true, status } as unknown as ClusterReport);
+    for (let version = 4; version <= 9; version++) await apply(app(version));
+    const { deletion, revisions = [] } = (await startNode(collections)).store.get("hello") ?? {};
+    expect([deletion?.number, ...revisions.map(({ number }) => number)]).toEqual([2, 3, 5, 6, 7, 8, 9]);
+  });
+
+  it("keep revisions that are too large to share a record on the nodes that have seen them", async () => {
+    const node = await startNode();
+    const env = JSON.stringify({ A: "x".repeat(10_000), B: "x".repeat(10_000) });
+    for (const version of [1, 2, 3]) await node.apply(app(version, `env: ${env}`));
+    const numbersAt = ({ store }: Node) => store.get("hello")?.revisions.map(({ number }) => number);
+    expect([numbersAt(node), numbersAt(await startNode(node.collections))]).toEqual([
+      [1, 2, 3],
+      [2, 3],
+    ]);
+  });
+
+  it("can be deleted by a user who may not create them", async () => {
+    const { apply, deployments } = await startNode();
+    for (const version of [1, 2]) await apply(app(version));
+    await deployments.delete({ id: "hello", deleteObjects: false }, userWith("delete deployments"));
+    expect(deployments.list()).toEqual([]);
+  });
+
+  it("keep running their last readable revision when a newer release adds one", async () => {
+    const { apply, context, deployments, records } = await startNode();
+    await apply(app(1));
+    await records.edit(
+      "hello",
+      (spec) => spec && { ...spec, entry: { ...spec.entry, number: 2, id: "newer", unknown: true } },
+      admin,
+    );
+    await context.clock.advance(1);
+    expect(deployments.get("hello").revision?.number).toBe(1);
+    await expect(apply(app(2))).rejects.toThrow("cannot verify revision 2 of hello");
+  });
+
   it("keep their objects and revision numbering after a deletion", async () => {
     const { apply, deployments, store } = await startNode();
     const remove = (deleteObjects: boolean) => deployments.delete({ id: "hello", deleteObjects }, admin);
@@ -173,53 +236,38 @@ describe("deployments", () => {
 });
 
 describe("records that a member tampers with", () => {
-  it("are ignored if altered or signed for something else", async () => {
-    const { apply, collections, records } = await startNode();
-    await apply(app(1));
-    const [record] = records(revisionsCollection).all() as [SignedRecord];
-    await records(revisionsCollection).put("hello/2/0001", {
-      ...record,
-      text: record.text.replace('"number":1', '"number":2'),
-    });
-    const deletion = {
-      kind: "deletion",
-      name: "hello",
-      number: 3,
-      id: "9",
-      createdBy: "",
-      createdAtMs: 0,
-      deletesObjects: true,
-    };
-    await records(deletionsCollection).put("hello", { ...record, text: JSON.stringify(deletion) });
-    expect((await startNode(collections)).store.all()).toMatchObject([
-      { revisions: [{ number: 1 }], deletion: undefined },
-    ]);
+  it("are ignored if altered", async () => {
+    const node = await startNode();
+    await node.apply(app(1));
+    await forge(node, withNumber(2));
+    expect(node.store.all()).toMatchObject([{ revisions: [{ number: 1 }] }]);
   });
 
   it("are replaced only when forced, and with a higher revision number", async () => {
-    const { apply, records } = await startNode();
-    await records(revisionsCollection).put("hello/7/0", {
-      text: '{"name":"hello","number":7,"id":"0"}',
-      signature: "",
-    });
-    await records(revisionsCollection).put("garbage", { text: "{", signature: "" });
-    await apply("name: other\nimage: other");
-    await expect(apply(app(1))).rejects.toThrow("cannot verify revision 7 of hello");
-    expect((await apply(app(1), { force: true })).deployments).toMatchObject([{ revision: 8 }]);
+    const node = await startNode();
+    await node.apply(app(1));
+    await forge(node, withNumber(7));
+    await expect(node.apply(app(2))).rejects.toThrow("cannot verify revision 7 of hello");
+    expect((await node.apply(app(2), { force: true })).deployments).toMatchObject([{ revision: 8 }]);
   });
 
-  it("do not revert a deployment when removed or replayed", async () => {
-    const { apply, deployments, records, store } = await startNode();
-    for (const source of [app(1), app(2)]) await apply(source);
-    const [first] = records(revisionsCollection).all() as [SignedRecord];
-    await records(revisionsCollection).delete("hello/2/0002");
-    await apply("name: other\nimage: other");
-    expect(deployments.get("hello").revision?.number).toBe(2);
+  it("do not keep a deployment from being replaced if they have the highest number", async () => {
+    const node = await startNode();
+    await node.apply(app(1));
+    await forge(node, withNumber(1_000_000));
+    await node.apply(app(2), { force: true });
+    await node.apply(app(3));
+    expect(node.deployments.get("hello").revision?.number).toBe(1_000_002);
+  });
 
-    await deployments.delete({ id: "hello", deleteObjects: false }, admin);
-    await records(revisionsCollection).put("hello/1/0001", first);
-    await apply("name: other\nimage: other:2");
-    expect(store.get("hello")?.revisions).toEqual([]);
+  it("do not bring back a deleted deployment when replayed", async () => {
+    const node = await startNode();
+    await node.apply(app(1));
+    const [first] = publishedAt(node).all();
+    await node.deployments.delete({ id: "hello", deleteObjects: false }, admin);
+    await publishedAt(node).put(HELLO_KEY, first as { text: string });
+    await node.context.clock.advance(1);
+    expect(node.store.get("hello")?.revisions).toEqual([]);
   });
 });
 
@@ -233,30 +281,23 @@ describe("the signed records of a deployment", () => {
     return { early, late: await startNode(early.collections, 100) };
   }
 
-  it("reach a new node once the latest revision is renewed", async () => {
+  const listedAt = async (node: Node) => (await featureAt(node).signedRecords?.[0]?.list()) ?? [];
+
+  it("reach a new node once a user has kept them", async () => {
     const { late } = await withRemovedAuthor();
-    const needed = (await late.context.signed.revisions.list()).filter(({ isObsolete }) => !isObsolete);
-    expect(needed.at(-1)).toMatchObject({ description: "App hello (revision 3)", isInEffect: false });
-    await needed.at(-1)?.keep(admin);
+    const listed = await listedAt(late);
+    expect(listed).toMatchObject([{ description: "App hello (revision 3)", isInEffect: false }]);
+    await listed[0]?.keep(admin);
     await late.context.clock.advance(1);
-    expect(late.deployments.get("hello").revision?.number).toBe(3);
+    expect(late.deployments.history("hello").items.map(({ number }) => number)).toEqual([3, 2, 1]);
   });
 
-  it("can still be replaced after a forged revision with the highest number", async () => {
-    const { apply, deployments, records } = await startNode();
-    await apply(app(1));
-    const text = JSON.stringify({ name: "hello", number: 1_000_000, id: "forged" });
-    await records(revisionsCollection).put("hello/1000000/forged", { text, signature: "forged" });
-    await apply("name: other\nimage: other");
-    await apply(app(2), { force: true });
-    await apply(app(3));
-    expect(deployments.get("hello").revision?.number).toBe(1_000_002);
-  });
-
-  it("offer removal only for the latest revision", async () => {
+  it("are removed by a deletion that clusters carry out", async () => {
     const { early } = await withRemovedAuthor();
-    const records = await early.context.signed.revisions.list();
-    expect(records.map(({ remove }) => remove !== undefined)).toEqual([false, false, true]);
+    await (await listedAt(early))[0]?.remove?.(admin);
+    expect(early.context.calls.call.mock.calls).toMatchObject([
+      [{ name: "deployments.delete" }, { id: "hello", deleteObjects: false }, {}],
+    ]);
   });
 
   it("become obsolete when a node that cannot verify them deletes the deployment", async () => {
@@ -264,14 +305,12 @@ describe("the signed records of a deployment", () => {
     await late.deployments.delete({ id: "hello", deleteObjects: false }, admin);
     await early.context.clock.advance(1);
     expect(early.store.get("hello")?.revisions).toEqual([]);
-    expect((await late.context.signed.revisions.list()).filter(({ isObsolete }) => !isObsolete)).toEqual([]);
+    expect((await listedAt(late)).filter(({ isObsolete }) => !isObsolete)).toEqual([]);
   });
 });
 
 describe("concurrent changes", () => {
-  type Node = Awaited<ReturnType<typeof startNode>>;
-
-  /** Two partitioned nodes, both with revision 1. The second node's records have the higher ids. */
+  /** Two partitioned nodes, both with revision 1. The second node's changes are later. */
   async function partitioned(): Promise<[Node, Node]> {
     const nodes: [Node, Node] = [await startNode(), await startNode(new Map(), 100)];
     await nodes[0].apply(app(1));
@@ -284,12 +323,7 @@ describe("concurrent changes", () => {
       [one, other],
       [other, one],
     ] as const) {
-      for (const collection of [revisionsCollection, deletionsCollection]) {
-        for (const record of from.records(collection).all()) {
-          const { id, kind, name, number } = JSON.parse(record.text) as Entry;
-          await to.records(collection).put(kind === "revision" ? `${name}/${number}/${id}` : name, record);
-        }
-      }
+      await to.records.log.receive(headsAt(from));
       await to.context.clock.advance(1);
     }
   }
@@ -315,24 +349,24 @@ describe("concurrent changes", () => {
     expect((await startNode(left.collections)).context.onOverruled).not.toHaveBeenCalled();
   });
 
-  it.each([2, 10])("overrule a single change with a higher id if the other side made %i", async (count) => {
+  it("let a later change overrule several, and continue after the highest number", async () => {
     const [left, right] = await partitioned();
-    for (let index = 0; index < count; index++) await left.apply(app(20 + index));
+    for (const version of [20, 21]) await left.apply(app(version));
     await right.apply(app(99));
     await heal(left, right);
-    expect(lines(right).filter((line) => line.endsWith("overruled"))).toEqual(["2 99 overruled"]);
+    await left.apply(app(4));
+    expect(lines(left)).toEqual(["4 4 waiting", "3 21 overruled", "2 99 replaced", "1 1 replaced"]);
   });
 
-  it("are resolved by id if their records name no ancestors", async () => {
+  it("are a conflict until the loser is restored", async () => {
     const [left, right] = await partitioned();
     await left.apply(app(20));
     await right.apply(app(21));
-    const record = right.records(revisionsCollection).get("hello/2/0101") as SignedRecord;
-    await left
-      .records(revisionsCollection)
-      .put("hello/2/0101", { text: record.text, signature: record.signature });
-    await left.context.clock.advance(1);
-    expect(lines(left)).toEqual(["2 21 waiting", "2 20 overruled", "1 1 replaced"]);
+    await heal(left, right);
+    const conflicts = async () => featureAt(left).conflicts?.();
+    expect(await conflicts()).toMatchObject([{ remedy: expect.stringContaining("--overruled-id 0002") }]);
+    await left.deployments.undo({ id: "hello", overruledId: "0002", dryRun: false }, admin);
+    expect(await conflicts()).toEqual([]);
   });
 
   it("keep a revision overruled by a deletion, so that it can be exported or restored", async () => {
@@ -351,23 +385,19 @@ describe("concurrent changes", () => {
     expect(left.deployments.get("hello").revision).toMatchObject({ number: 3, version: "2" });
   });
 
-  it("never apply an overruled deletion, however many revisions follow", async () => {
+  it("never apply an overruled deletion, even after its conflict is discarded", async () => {
     const [left, right] = await partitioned();
-    for (const version of [2, 3]) await left.apply(app(version));
-    await remove(right);
+    await remove(left);
+    await right.apply(app(2));
     await heal(left, right);
-    expect(lines(right)).toContain("2 deletion overruled");
-    for (let version = 4; version < 25; version++) await left.apply(app(version));
-    expect(left.store.get("hello")).toMatchObject({ deletion: undefined, overruled: [] });
-  });
-
-  it("drop an overruled revision once it is no longer among the last five", async () => {
-    const [left, right] = await partitioned();
-    await left.apply(app(20));
-    await right.apply(app(21));
-    await heal(left, right);
-    for (const version of [3, 4, 5, 6, 7]) await left.apply(app(version));
-    expect(left.records(revisionsCollection).all()).toHaveLength(5);
+    expect(lines(left)).toContain("2 deletion overruled");
+    await (await featureAt(left).conflicts?.())?.[0]?.discard(admin);
+    await left.context.clock.advance(1);
+    expect([left.store.get("hello")?.deletion, ...lines(left)]).toEqual([
+      undefined,
+      "2 2 waiting",
+      "1 1 replaced",
+    ]);
   });
 });
 

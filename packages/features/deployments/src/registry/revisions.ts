@@ -8,8 +8,10 @@ interface Entry {
   readonly name: string;
   /** Counts from 1, and continues after a deletion. */
   readonly number: number;
-  /** A ULID. The two sides of a partition can both use a number; see `assembleDeployments` for which entry counts. */
+  /** A ULID. The two sides of a partition can both use a number. */
   readonly id: string;
+  /** That of its edit in the resource store, which decides between concurrent entries. */
+  readonly version: number;
   readonly createdBy: string;
   /** Unix time in ms. Later than the previous entry's, even if the signers' clocks differ. */
   readonly createdAtMs: number;
@@ -45,7 +47,7 @@ export interface StoredDeployment {
   readonly revisions: readonly Revision[];
   /** The latest deletion. It stays after the name is used again, for clusters that were offline in between. */
   readonly deletion: Deletion | undefined;
-  /** The recent entries that lost to a concurrent change, newest first. */
+  /** The entries that have lost to a concurrent change, newest first, until their conflicts are resolved. */
   readonly overruled: readonly (Deletion | Revision)[];
 }
 

@@ -57,7 +57,8 @@ export function nextStep(situation: Situation): Step {
   // This peer's documents are behind, or a member has removed the newer record.
   if (newest === undefined || (known !== null && compareRevisions(known, newest) > 0)) return HOLD;
   // A deletion counts even if the name has been used again since, so that the new deployment does not inherit deleted objects.
-  if (deletion !== undefined && known !== null && known.number < deletion.number) return remove(deletion);
+  if (deletion !== undefined && known !== null && compareRevisions(known, deletion) < 0)
+    return remove(deletion);
   if (latest === undefined) return remove(newest);
 
   const failure = failureOf(latest, allStatuses(situation));

@@ -9,7 +9,7 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import type { DeploymentStatus } from "../contract/status.ts";
 import { type RequestChanges, sampleCluster, sampleFacts } from "../planning/facts.fixture.ts";
 import { makePlan } from "../planning/make-plan.ts";
-import { assembleDeployments } from "../registry/history.ts";
+import { deploymentOf } from "../registry/history.ts";
 import type { Deletion, Revision, StoredDeployment } from "../registry/revisions.ts";
 import type { ClassRuntime } from "../runtime/class-runtime.ts";
 import type { WantedRuntime } from "../runtime/leader-term.ts";
@@ -198,7 +198,7 @@ export class RolloutMesh {
   /** Replaces the signed records. */
   publish(entries: (Revision | Deletion)[]): void {
     this.entries = entries;
-    this.#deployment = assembleDeployments(entries, new Map()).get(NAME);
+    this.#deployment = deploymentOf(NAME, entries);
     this.#changes.emit([NAME]);
   }
 
@@ -233,7 +233,14 @@ export class RolloutMesh {
 
   #nextEntry(): Omit<Deletion, "deletesObjects" | "kind"> {
     const number = this.entries.length + 1;
-    return { name: NAME, number, id: `id-${number}`, createdBy: "ada", createdAtMs: this.clock.now() };
+    return {
+      name: NAME,
+      number,
+      id: `id-${number}`,
+      version: number,
+      createdBy: "ada",
+      createdAtMs: this.clock.now(),
+    };
   }
 
   #collection<T extends object>(node: string, { name }: CollectionDefinition<T>): Collection<T> {

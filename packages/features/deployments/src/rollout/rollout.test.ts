@@ -264,6 +264,18 @@ describe("a rollout under interference", () => {
     }
   });
 
+  it("replaces an overruled revision with a winner that has a lower number", async () => {
+    const mesh = await running(["a"]);
+    for (const image of ["better", "best"]) {
+      mesh.deploy(image);
+      await mesh.run(60);
+    }
+    const winner = mesh.entries.slice(1, 2).map((entry) => ({ ...entry, id: "concurrent", version: 10 }));
+    mesh.publish([...mesh.entries.slice(0, 1), ...winner]);
+    await mesh.run(60);
+    expect(mesh.cluster("a").writes).toEqual([1, 2, 3, 2]);
+  });
+
   it("reaches the same result if two servers act as leader at once", async () => {
     const mesh = await running();
     await mesh.lead("a-2");

@@ -9,7 +9,11 @@ export const MAX_MESSAGE_LENGTH = 500;
 const name = z.string().max(63);
 const message = z.string().max(MAX_MESSAGE_LENGTH);
 
-const revisionKeySchema = z.object({ number: z.int().min(1), id: z.string().max(64) });
+const revisionKeySchema = z.object({
+  number: z.int().min(1),
+  id: z.string().max(64),
+  version: z.int().optional(),
+});
 /** Identifies a revision or a deletion. The number alone does not, because both sides of a partition can use it. */
 export type RevisionKey = z.infer<typeof revisionKeySchema>;
 
@@ -70,15 +74,15 @@ export interface ClusterReport {
   readonly status: UnitStatus | undefined;
 }
 
-/** Orders revisions, oldest first. */
+/** Orders entries as the resource store does, oldest first. One from before that store has its number as its version. */
 export function compareRevisions(a: RevisionKey, b: RevisionKey): number {
-  return a.number - b.number || Number(a.id > b.id) - Number(a.id < b.id);
+  return isSameRevision(a, b) ? 0 : (a.version ?? a.number) - (b.version ?? b.number);
 }
 
 export function isSameRevision(a: RevisionKey | null | undefined, b: RevisionKey): boolean {
   return a?.number === b.number && a.id === b.id;
 }
 
-export function keyOf({ number, id }: RevisionKey): RevisionKey {
-  return { number, id };
+export function keyOf({ number, id, version }: RevisionKey): RevisionKey {
+  return { number, id, ...(version !== undefined && { version }) };
 }

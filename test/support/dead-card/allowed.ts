@@ -50,6 +50,11 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A change that all its nodes have applied needs no renewal": /^\/signatures \.items\[Rule dry-run\]/,
   "A successor gets its name through an edit, which is signed and adds a revision":
     /^\/signatures \.items\[Change of name of the node pi-\w\].*: missing, now |^\/nodes\/pi-\w\/revisions .*: missing, now /,
+  "A successor had a name of its own": /^\/nodes\/pi-\w\/revisions \.initial\.name: /,
+  "A replacement gives a rule its new node through an edit, so the one before it is second in its history":
+    /^\/rules\/[\w-]+\/history \.items\[1\]\..*: missing, now /,
+  "A replacement moves the protection from restarts, which deletes that of the old node":
+    /^\/deletions \.items\[0\]\.(kind: missing, now "power protection"|(title|undo|key\.node|remedy|deletedBy|deletedAt): missing, now )/,
   "A replacement keeps its own record": /^\/signatures \.items\[Saved settings of the revoked node /,
   "Nothing is left to delete": /^\/signatures \.items\[(Deletion|Revocation) of /,
   "The founding of a restored mesh sets these, and their own routes show them":

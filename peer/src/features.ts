@@ -47,7 +47,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     clusters,
     pins,
     terminals: jobs.terminals,
-    labels: async () => mesh.nodes.names,
+    labels: () => mesh.nodes.names,
     isTakingOver: (): boolean => security.replacement.isTakingOver(),
   });
   const machine: MachineFeatures = createMachineFeatures(member, context, {

@@ -28,7 +28,7 @@ import { Keeper } from "../../packages/features/apps/src/backup/keeper.ts";
 import { type Bundle, bundleDigest } from "../../packages/features/apps/src/bundle.ts";
 import { manifest } from "../../packages/features/apps/src/manifest.ts";
 import type { BackupsPort } from "../../packages/features/apps/src/ports.ts";
-import type { AppRecord, RepositoryReport } from "../../packages/features/apps/src/records.ts";
+import { appRecordSchema, type RepositoryReport } from "../../packages/features/apps/src/records.ts";
 import { activate } from "../../packages/features/apps/src/root/activation.ts";
 import { withRestic } from "../../packages/features/apps/src/root/restic.ts";
 import { backUp, restore, tryRestore } from "../../packages/features/apps/src/root/snapshots.ts";
@@ -60,7 +60,7 @@ const bundle: Bundle = {
   authority: null,
   domain: null,
 };
-const record: AppRecord = {
+const record = appRecordSchema.parse({
   ...{
     name: "wiki",
     version: 1,
@@ -81,7 +81,7 @@ const record: AppRecord = {
   },
   instances: [{ node: NODE, copy: newId() }],
   backup: { keeper: KEEPER, target: null, everyHours: 24, keep: 1 },
-};
+});
 const labelOf = (id: string) => ({ id, reason: "restore", at: new Date().toISOString() }) as const;
 
 /** @param folder the backups of an earlier keeper */

@@ -2,6 +2,7 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as alerts from "@pi-controller/alerts/migrations";
+import * as apps from "@pi-controller/apps/migrations";
 import * as backups from "@pi-controller/backups/migrations";
 import { manifests } from "@pi-controller/catalog/manifests";
 import * as clusters from "@pi-controller/clusters/migrations";
@@ -54,6 +55,7 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
   [manifests.views, views],
   [manifests.roster, nodes],
   [manifests.workloads, workloads],
+  [manifests.apps, apps],
 ];
 
 /** The files that format 1 no longer has. */

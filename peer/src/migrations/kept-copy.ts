@@ -126,6 +126,7 @@ async function clear(path: string, returns: boolean): Promise<void> {
 async function copyIfThere(source: string, target: string): Promise<void> {
   const stats = await ifThere(stat(source));
   if (stats === undefined) return;
+  await mkdir(dirname(target), { recursive: true, mode: 0o700 });
   if (stats.isDirectory()) {
     await mkdir(target, { recursive: true, mode: 0o700 });
     for (const entry of await readdir(source)) await copyIfThere(join(source, entry), join(target, entry));

@@ -14,11 +14,16 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { EditDatabase } from "@pi-controller/feature/resources";
+import { stateIn, stateMap } from "@pi-controller/feature/state";
 import { loadOrCreateIdentity } from "@pi-controller/mesh/libp2p";
 import { silentLogger as logger, plainKeys } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { DAY_MS } from "@pi-controller/schema";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import * as z from "zod";
+import { ownVault } from "../member/own-seal.ts";
+import { RESOURCES } from "../storage/data-directory.ts";
 import { MemoryDirectory } from "../storage/memory-directory.ts";
 import { buildDateMs } from "../version.ts";
 import { expireKeptCopy } from "./expiry.ts";
@@ -137,6 +142,39 @@ describe("a data directory of an unknown format", () => {
     write({ "format.json": "\0\0", "clock.json": "new" });
     await expect(check()).rejects.toThrow("format.json is damaged");
     expect([await check(true), await check(), contents()["clock.json"]]).toEqual([false, false, "new"]);
+  });
+});
+
+describe.each([
+  ["apps/records", "apps"],
+  ["apps/invitations", "app-invitations"],
+])("the sealed file %s of 0.4.0", (name, kind) => {
+  beforeEach(async () => {
+    const { privateKey } = await loadOrCreateIdentity(directory, plainKeys);
+    const old = { name, backup: { part: "apps" }, ifLost: "", whenFull: "refuse", isSealed: true } as const;
+    const state = stateIn(
+      directory,
+      { stateFiles: { old } },
+      { logger, vault: ownVault(privateKey, "app secrets") },
+    );
+    const file = state.open("old", stateMap(z.unknown()));
+    await file.load();
+    await file.set("wiki", { name: "wiki", version: 1, signature: "accepted" });
+  });
+
+  it("is imported into the accepted edits, and deleted", async () => {
+    await upgrade();
+    const edits = new EditDatabase({ clock: { now: () => 0 }, logger }, join(directory, RESOURCES));
+    const heads = await edits.heads(kind).finally(() => edits.stop());
+    expect(heads).toEqual([expect.stringContaining('"signature":"accepted"')]);
+    expect(Object.keys(contents()).filter((path) => path.startsWith(name))).toEqual([]);
+  });
+
+  it("is there again after going back", async () => {
+    const before = contents();
+    await upgrade();
+    await goBack(directory);
+    expect(contents()).toEqual(before);
   });
 });
 

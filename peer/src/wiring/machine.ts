@@ -149,7 +149,7 @@ function createDebianUpdates(
 function createFirewall(
   member: Member,
   context: ContextFactory,
-  { address, clusters, deployments, offers }: MachineNeeds,
+  { address, apps, clusters, deployments, offers }: MachineNeeds,
 ): Feature {
   const appsContext = context(manifests.apps);
   return firewallFeature(context(manifests.firewall), {
@@ -160,7 +160,10 @@ function createFirewall(
     apps: firewallPorts(
       member.documents,
       appsContext.settings.appsTransferPort,
-      () => deployments.hasDeployments() || hasVolumes(member.documents, appsContext.nodes.all()),
+      () =>
+        apps.hasRecords() ||
+        deployments.hasDeployments() ||
+        hasVolumes(member.documents, appsContext.nodes.all()),
     ),
   });
 }

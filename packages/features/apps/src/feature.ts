@@ -2,8 +2,9 @@ import { once } from "node:events";
 import { statfs } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Feature } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { afterLoading } from "@pi-controller/feature/state";
+import { withResources } from "@pi-controller/feature/resources";
 import { type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
 import { type CallContext, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
 import { implementDownload } from "@pi-controller/procedures/download";
@@ -31,6 +32,8 @@ import { BACKUPS_FOLDER } from "./root/places.ts";
 import { QUESTIONS, rightToRun, type StepName, stepInputs } from "./step-inputs.ts";
 
 export interface AppsFeature extends Feature {
+  /** Whether the mesh has ever had an app. The backups of a deleted one can still be restored. */
+  readonly hasRecords: () => boolean;
   /** The apps' host names, in lower case. */
   readonly reservedHostNames: () => readonly string[];
   /** Renews the apps' CAs, as after a replacement of the mesh's root. Never rejects. @returns a message for each failure */
@@ -78,7 +81,7 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
   const volumes = volumeEntryPoints(components, { loadBackups, loadKeeper });
   const problems = appProblemSource(components, () => node.loaded?.outage());
   const loader = loadOnDemand(components, parts, problems);
-  return {
+  const feature = withResources([registry.store, registry.invitations.store], {
     clusterData: {
       backupsOf: (name) => storedBackups(context, name),
       nodeOfTarget: (target) => ports.backups.nodeOfTarget(target),
@@ -92,13 +95,6 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
     ],
     actions: [...steps.actions, ...volumes.actions],
     backupParts: [appsBackupPart(components)],
-    signedRecords: [
-      registry.records,
-      {
-        kind: "app-invitation",
-        list: async () => (await registry.invitations.ifUsed())?.records.list() ?? [],
-      },
-    ],
     oldCardPart: {
       name: "apps",
       async applyNewerCopy() {
@@ -106,14 +102,13 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
           await (await keeper.load()).use().reloadLists();
       },
     },
+    hasRecords: () => registry.all().length > 0,
     isInUse: () => registry.all().some(({ state }) => state !== "deleted"),
-    conflicts: () => registry.records.conflicts(),
     problems: { ...problems, current: () => [...problems.current(), ...volumes.findings()] },
     oversight: appOversight(components),
     reservedHostNames: () => registry.hosts(),
     recertify: (password, call) => recertifyApps(components, password, call),
     services: [
-      afterLoading([registry.file], registry),
       registry.invitations,
       keeper,
       clusterData,
@@ -123,7 +118,10 @@ export function appsFeature(context: AppsContext, ports: AppsPorts, options: App
       ...volumes.services,
       steps.service,
     ],
-  };
+  } satisfies AppsFeature);
+  // An invitation follows its app's record, which lists the lost edit.
+  const isOfApp = ({ kind }: Conflict): boolean => kind === registry.store.recordKind;
+  return { ...feature, conflicts: async () => ((await feature.conflicts?.()) ?? []).filter(isOfApp) };
 }
 
 /** An app that cannot be certified now keeps its old CA, and its node reports that before it matters. */
@@ -151,7 +149,7 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
       return { items: items.toSorted((one, other) => one.name.localeCompare(other.name)) };
     }),
     implement(api.getApp, async ({ name }, call) => {
-      call.tell?.({ revision: registry.records.revisionOf(name) });
+      call.tell?.({ revision: registry.store.revisionOf(name) });
       return (await load()).status.get(name, call);
     }),
     implement(api.getAppFiles, async ({ name }, call) => (await load()).daily.files(name, call)),
@@ -278,7 +276,6 @@ function loadOnDemand(
   return backgroundService("app watch", (subscriptions) => {
     const passes = new Reconciler(components, {
       async pass() {
-        if (registry.file.isUnreadable) return;
         await problems.prepare();
         if (hasCopies()) await node.load();
         if (documents.own.collection(repositoriesCollection).all().length > 0) await keeper.load();

@@ -52,20 +52,6 @@ export const manifest = defineManifest({
   ],
   stateFiles: {
     directory: { name: "apps", backup: { omitted: "separate-backup" }, kind: "directory" },
-    /** The newest record of each app that this node has verified. */
-    records: {
-      ...sealed,
-      name: "apps/records",
-      backup: { part: "apps" },
-      ifLost: "the list of apps is fetched from the mesh again",
-    },
-    /** The newest invitation of each app that this node has verified. */
-    invitations: {
-      ...sealed,
-      name: "apps/invitations",
-      backup: { part: "apps" },
-      ifLost: "the list of the nodes that may deploy an app by themselves is fetched from the mesh again",
-    },
     /** The files of this node's apps, and their unfinished changes. */
     copies: {
       ...sealed,

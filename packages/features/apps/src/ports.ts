@@ -9,8 +9,7 @@ import type { AppSummary } from "./contract/index.ts";
 export interface AppsPorts {
   /** Loaded on first use. */
   readonly names: () => Promise<NamesPort>;
-  /** Loaded once an app is deployed by labels. */
-  readonly labels: () => Promise<LabelsPort>;
+  readonly labels: () => LabelsPort;
   readonly images: ImagesPort;
   readonly backups: BackupsPort;
   readonly clusters: ClustersPort;

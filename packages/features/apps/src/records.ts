@@ -1,7 +1,6 @@
 // What apps store in the documents. Every member can read it, so it has no file's content and no secret.
-import { hash } from "node:crypto";
-import { canonicalJson, defineCollection } from "@pi-controller/document";
-import { lineageField } from "@pi-controller/feature/lineage";
+import { defineCollection } from "@pi-controller/document";
+import { decodeAny, type EditRecord } from "@pi-controller/feature/resources";
 import { type NodeId, nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -16,6 +15,7 @@ import {
   volumeClaimSchema,
   webSchema,
 } from "./contract/index.ts";
+import { formerApps } from "./migrations/records.ts";
 
 const problemSchema = z.string().max(1_024).nullable();
 
@@ -29,9 +29,8 @@ export const revisionSchema = z.object({
   isCertified: z.boolean(),
 });
 
-export const appRecordSchema = z.object({
+export const appSpecSchema = z.object({
   name: appNameSchema,
-  version: z.int().nonnegative(),
   /** A deleted app keeps its record, so that a node that returns stops its copy. */
   state: z.enum(["running", "stopped", "deleted"]),
   revision: revisionSchema,
@@ -45,22 +44,28 @@ export const appRecordSchema = z.object({
   isNameless: z.boolean(),
   backup: backupPolicySchema.nullable(),
   waitSeconds: z.int().positive(),
-  signature: z.string().max(8_192),
-  ...lineageField,
 });
+export type AppSpec = z.infer<typeof appSpecSchema>;
+
+/**
+ * One signed edit of an app, as steps, journals and backups carry it. Parsing reads all fields from the edit, so none can differ
+ * from what its signature covers. The edit alone is valid input too.
+ */
+export const appRecordSchema = z.preprocess(
+  (value) => {
+    const edit = decodeAny(Reflect.get(Object(value) as object, "edit") ?? value, "apps", formerApps.sources);
+    const isOfOneApp = edit !== undefined && edit.id === edit.name && edit.content?.["name"] === edit.name;
+    if (!isOfOneApp) return undefined;
+    return { ...edit.content, version: edit.version, signature: edit.signature, edit: edit.record };
+  },
+  appSpecSchema.extend({
+    version: z.int(),
+    /** Going back from an upgrade leaves the journal as it is, and 0.4.0 cannot read a record without this field. */
+    signature: z.string(),
+    edit: z.custom<EditRecord>(),
+  }),
+);
 export type AppRecord = z.infer<typeof appRecordSchema>;
-
-/** In the mesh document, by name. */
-export const appsCollection = defineCollection({
-  name: "apps",
-  backup: { part: "apps" },
-  schema: appRecordSchema,
-});
-
-/** The SHA-256 that the user signs, in hexadecimal. It ignores the fields `signature` and `lineage`. */
-export function appDigest({ lineage: _lineage, ...record }: Omit<AppRecord, "signature">): string {
-  return hash("sha256", canonicalJson({ ...record, kind: "app", signature: null }));
-}
 
 /** The id of the copy that a record lets a node run; undefined if it has none there, or is deleted. */
 export function copyOn(record: AppRecord | undefined, node: NodeId): string | undefined {
@@ -81,7 +86,6 @@ export function termsOf(labels: string): { readonly key: string; readonly value:
  */
 export const invitationSchema = z.object({
   name: appNameSchema,
-  version: z.int().nonnegative(),
   /** The digest of the record's labels and instances. Any other placement, as after a restore, ends the invitation. */
   placement: sha256Schema,
   /** The digest of the record's `revision`. */
@@ -99,17 +103,9 @@ export const invitationSchema = z.object({
   undo: z.object({ keepData: z.boolean().optional() }).nullable(),
   /** Set when the app is deleted. */
   isWithdrawn: z.boolean(),
-  signature: z.string().max(8_192),
-  ...lineageField,
 });
-export type Invitation = z.infer<typeof invitationSchema>;
-
-/** In the mesh document, by the app's name. */
-export const invitationsCollection = defineCollection({
-  name: "app-invitations",
-  backup: { part: "apps" },
-  schema: invitationSchema,
-});
+export type InvitationSpec = z.infer<typeof invitationSchema>;
+export type Invitation = InvitationSpec & { readonly version: number };
 
 const instanceReportSchema = z.object({
   copy: ulidSchema,

@@ -3,7 +3,7 @@ import type { AskingNode } from "@pi-controller/operations";
 import { type Access, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appNameSchema, backupPathSchema, projectNameSchema, snapshotIdSchema } from "./contract/index.ts";
-import { appRecordSchema, invitationSchema } from "./records.ts";
+import { appRecordSchema } from "./records.ts";
 
 const named = z.object({ name: appNameSchema });
 /** `record` is published when the change takes effect. */
@@ -41,7 +41,7 @@ export const stepInputs = {
   /** In a move, it first waits for the record with `handOverVersion`. */
   "apps.apply": named.extend({ handOverVersion: z.int().optional() }),
   /** The last step, so that a change that fails on one node spreads to no other. */
-  "apps.invite": named.extend({ invitation: invitationSchema }),
+  "apps.invite": named.extend({ invitation: z.looseObject({}) }),
   "apps.remove": toRecord.extend({ deleteData: z.boolean() }),
   "apps.restore-file": named.extend({
     keeper: nodeIdSchema,

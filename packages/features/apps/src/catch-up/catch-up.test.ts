@@ -1,9 +1,9 @@
 import { inspect } from "node:util";
+import { ForgedEdits } from "@pi-controller/feature/testing";
 import { DAY_MS, HOUR_MS, MeshError, MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as api from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import { appsCollection, invitationsCollection } from "../records.ts";
 import { AppMesh, DB_PASSWORD, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 import { MAX_ATTEMPTS } from "./catch-up.ts";
 
@@ -319,9 +319,13 @@ describe("without a valid signature", () => {
 
   it("an edited invitation invites nobody", async () => {
     const mesh = await onA();
-    const invitations = mesh.node("b").documents.mesh.collection(invitationsCollection);
-    for (const each of invitations.all())
-      await invitations.put("wiki", { ...each, version: each.version + 1, nodes: [idOf("b")] });
+    const invitations = new ForgedEdits(mesh.node("b"), "app-invitations");
+    const edited = invitations.all().map((each) => {
+      const content = { ...each.content, nodes: [idOf("b")] };
+      return invitations.altered(each, { version: each.version + 1, content });
+    });
+    expect(edited).toHaveLength(1);
+    await invitations.put(...edited);
     await mesh.describe("b", { labels });
     await settle(mesh);
     expect([serving(mesh), await askForFiles(mesh)]).toEqual([["a"], "PERMISSION_DENIED"]);
@@ -329,15 +333,12 @@ describe("without a valid signature", () => {
 
   it("earlier records do not bring an old revision to a new node", async () => {
     const mesh = await onA();
-    const { mesh: document } = mesh.node("c").documents;
-    const [records, invitations] = [
-      document.collection(appsCollection),
-      document.collection(invitationsCollection),
-    ];
+    const records = new ForgedEdits(mesh.node("c"), "apps");
+    const invitations = new ForgedEdits(mesh.node("c"), "app-invitations");
     const earlier = { records: records.all(), invitations: invitations.all() };
     await mesh.up({ files: wikiFiles("2") });
-    for (const each of earlier.records) await records.put("wiki", each);
-    for (const each of earlier.invitations) await invitations.put("wiki", each);
+    await records.put(...earlier.records);
+    await invitations.put(...earlier.invitations);
     await mesh.add("new");
     await mesh.label("new", "room", "garden");
     await settle(mesh);

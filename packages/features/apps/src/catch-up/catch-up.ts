@@ -58,7 +58,7 @@ export class CatchUp {
   }
 
   trigger(): void {
-    if (this.#components.registry.invitations.loaded !== undefined) this.#passes.trigger();
+    if (this.#components.registry.invitations.hasAny()) this.#passes.trigger();
   }
 
   async stop(): Promise<void> {
@@ -84,9 +84,9 @@ export class CatchUp {
 
   #goalOf(name: string): Goal | undefined {
     const { apps, nodes, registry } = this.#components;
-    const [record, invitations] = [registry.get(name), registry.invitations.loaded];
+    const [record, invitations] = [registry.get(name), registry.invitations];
     // A revision that does not start cannot be checked, and so could not be rolled back.
-    if (record?.state !== "running" || invitations === undefined) return undefined;
+    if (record?.state !== "running") return undefined;
     const [invitation, copy] = [invitations.openFor(record), registry.copyOn(record, nodes.self)];
     const { committed, current, failedInvitation, fenced } = apps.get(name);
     if (invitation === undefined || copy === undefined || failedInvitation === invitation.version)
@@ -107,7 +107,7 @@ export class CatchUp {
     const { change, current, departure } = apps.get(record.name);
     const hasFiles = current?.record.revision.digest === record.revision.digest;
     // The roster can only keep a node from starting, which covers a label that was removed without a signature.
-    const isListed = registry.invitations.loaded?.listedFor(record).includes(nodes.self) === true;
+    const isListed = registry.invitations.listedFor(record).includes(nodes.self);
     return (
       (isListed || copyOn(record, nodes.self) !== undefined) &&
       documentSync.syncedPeers.size >= Math.min(WITNESSES, nodes.all().length - 1) &&
@@ -121,16 +121,16 @@ export class CatchUp {
   async #attempt(goal: Goal): Promise<void> {
     const { apps, logger, onImagesFreed, registry, supervisor } = this.#components;
     const { copy: digest, name, version } = goal.invitation;
-    const statuses = registry.invitations.loaded?.statuses;
+    const { statuses } = registry.invitations;
     try {
       if (await apps.exclusively(name, () => this.#deploy(goal)))
-        await statuses?.publish(name, { applied: { digest, version } });
+        await statuses.publish(name, { applied: { digest, version } });
     } catch (error) {
       if (this.#stopped.signal.aborted) return;
       const reason = apps.maskOf(name)(errorMessage(error));
       const problem = `${this.#noteFailure(goal) ? "It will try again" : "It has given up"}: ${reason}`;
       logger.warn({ app: name, reason }, "Could not deploy an app for this node's labels");
-      await statuses?.publish(name, { failed: { digest, version, problem } });
+      await statuses.publish(name, { failed: { digest, version, problem } });
     }
     supervisor.trigger();
     onImagesFreed();
@@ -174,11 +174,10 @@ export class CatchUp {
   /** @throws MeshError FAILED_PRECONDITION if the deployment is up for review, as after a theft */
   async #isStillWanted({ copy, invitation, record }: Goal): Promise<boolean> {
     const { registry } = this.#components;
-    const invitations = await registry.invitations.load();
     await registry.adopt();
     const now = this.#goalOf(record.name);
     if (now?.invitation.version !== invitation.version || now.copy !== copy) return false;
-    if ((await invitations.records.problemOf(now.invitation)) === undefined) return true;
+    if (await registry.invitations.isSigned(record.name)) return true;
     throw new MeshError("FAILED_PRECONDITION", "The app's last deployment is up for review");
   }
 

@@ -1,23 +1,35 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { NodeStatuses } from "@pi-controller/feature/node-status";
-import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
-import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
+import { type EditRecord, MAIN, ResourceStore } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
+import { defineResource } from "@pi-controller/procedures/resource";
 import { labelMatcher } from "@pi-controller/roster";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { AppsContext } from "../context.ts";
-import type { LabelsPort } from "../ports.ts";
+import { formerInvitations } from "../migrations/records.ts";
+import type { AppsPorts } from "../ports.ts";
 import {
   type AppRecord,
   type Invitation,
+  type InvitationSpec,
   invitationSchema,
-  invitationsCollection,
   termsOf,
 } from "../records.ts";
 
-export const invitationsFormat: StateFormat<Invitation, StateMap<Invitation>> = stateMap(invitationSchema);
+const mayDeploy = { verb: "create", resource: "apps" } as const;
+
+/** It is in no contract, because it only follows the changes of an app. */
+const appInvitations = defineResource({
+  kind: "app-invitations",
+  noun: "app invitation",
+  limit: 10_000,
+  page: "apps",
+  spec: invitationSchema,
+  verbs: [],
+  rights: { get: { verb: "get", resource: "apps", name: "name" }, save: mayDeploy, delete: mayDeploy },
+});
 
 /** What the user has asked for, and what a node that was away has to do too. */
 export interface InvitedChange {
@@ -31,66 +43,66 @@ export interface InvitedChange {
 const digestOf = (value: object): string => hash("sha256", canonicalJson(value));
 const placementOf = ({ instances, labels }: AppRecord): string => digestOf({ instances, labels });
 
-/** The newest invitation of each app that this node has verified. It is loaded once there is one. */
+/** The newest invitation of each app that this node has accepted. */
 export class Invitations implements Service {
   readonly name = "app invitations";
-  readonly records: VersionedCollection<Invitation>;
+  readonly store: ResourceStore<InvitationSpec>;
   /** An invitation's `copy` serves as its digest there. */
   readonly statuses: NodeStatuses;
   readonly #context: AppsContext;
-  readonly #labels: LabelsPort;
+  readonly #labels: AppsPorts["labels"];
   readonly #onChange: () => void;
-  readonly #file: StateMap<Invitation>;
   readonly #subscriptions = new Subscriptions();
 
-  constructor(context: AppsContext, labels: LabelsPort, onChange: () => void) {
+  constructor(context: AppsContext, labels: AppsPorts["labels"], onChange: () => void) {
     this.#context = context;
     this.#labels = labels;
     this.#onChange = onChange;
-    this.#file = context.state.open("invitations", invitationsFormat);
-    this.statuses = new NodeStatuses(context, invitationsCollection);
-    this.records = new VersionedCollection(context, {
-      kind: "app-invitation",
-      collection: invitationsCollection,
-      copy: ownCopyIn(this.#file),
-      digestOf: ({ lineage: _lineage, ...invitation }) =>
-        digestOf({ ...invitation, kind: "app invitation", signature: null }),
-      keyOf: ({ name }) => name,
-      rightsOf: ({ isWithdrawn, name }) => [
-        isWithdrawn ? { verb: "delete", resource: "apps", name } : { verb: "create", resource: "apps" },
-      ],
+    this.statuses = new NodeStatuses(context, { name: appInvitations.kind });
+    this.store = new ResourceStore(context, appInvitations, {
+      isDeletion: ({ isWithdrawn }) => isWithdrawn,
+      rightsOf: (name, spec) => [spec?.isWithdrawn ? { verb: "delete", resource: "apps", name } : mayDeploy],
       describe: ({ isWithdrawn, name }) =>
         `${isWithdrawn ? "End of the deployment" : "Deployment"} of app ${name} to nodes with its labels`,
-      isDeletion: ({ isWithdrawn }) => isWithdrawn,
-      removerOf:
-        ({ name }) =>
-        (call) =>
-          this.withdraw(name, call),
-      // The app's record lists the lost edit.
-      conflicts: { contentOf: () => ({}), pageOf: () => "apps", isExempt: () => true },
-      onReconciled: async () => onChange(),
+      // The next invitation then replaces all concurrent ones.
+      present: () => ({}),
+      saveAgain: (name, spec, call) => (spec ? this.store.save(spec, call) : this.withdraw(name, call)),
+      backup: false,
+      formerly: formerInvitations,
     });
   }
 
   async start(): Promise<void> {
-    await this.#file.load();
-    this.#subscriptions.add(this.#labels.observe(this.#onChange));
-    await this.records.start();
+    const notify = (): void => {
+      if (this.hasAny()) this.#onChange();
+    };
+    this.#subscriptions.add(this.store.observe(notify), this.#labels().observe(notify));
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#subscriptions.end();
-    return this.records.stop();
+  }
+
+  hasAny(): boolean {
+    return this.store.log.ids().length > 0;
   }
 
   /** Takes in the labels and invitations that have arrived. */
   async adopt(): Promise<void> {
-    await this.#labels.adopt();
-    await this.records.adopt();
+    await this.#labels().adopt();
+    await this.store.log.adopt();
   }
 
   get(name: string): Invitation | undefined {
-    return this.#file.get(name);
+    const stored = this.store.find(name);
+    return stored && { ...stored.spec, version: stored.version };
+  }
+
+  /** Whether an app's invitation has a valid signature, and so is not up for review. */
+  async isSigned(name: string): Promise<boolean> {
+    const { log } = this.store;
+    const [winner] = log.headsOf({ id: name, part: MAIN });
+    return winner !== undefined && (await log.problemOf(winner)) === undefined;
   }
 
   /** The invitation that was signed for the record's nodes. It may be for an earlier revision. */
@@ -137,16 +149,15 @@ export class Invitations implements Service {
     before: AppRecord | undefined,
     { downNodes, saveData = true, takesNewest = false, undo = null }: InvitedChange,
     call: CallContext,
-  ): Promise<Invitation | undefined> {
+  ): Promise<EditRecord | undefined> {
     const { name } = record;
     const last = before && this.for(before);
     const chosen = downNodes === undefined ? last : this.#chosen(record, downNodes);
     if (chosen === undefined || (downNodes === undefined && last?.isWithdrawn === true)) return undefined;
     const lastImages = undo === null ? (this.get(name)?.imagesVersion ?? 0) : 0;
-    return this.records.sign(
+    return this.store.prepare(
       {
         name,
-        version: Math.max(this.records.nextVersion(name), record.version),
         placement: placementOf(record),
         revision: digestOf(record.revision),
         copy: this.#context.newId(),
@@ -158,23 +169,20 @@ export class Invitations implements Service {
         isWithdrawn: false,
       },
       call,
+      { leastVersion: record.version },
     );
   }
 
-  /** Stores and publishes an invitation that the user or a signed step has given, unless a newer one is known. */
-  async publish(invitation: Invitation): Promise<void> {
-    await this.records.adopt();
-    await this.records.keep(invitation);
-    await this.records.publish(invitation.name);
-    this.#onChange();
+  /** Stores an invitation that the user or a signed step has given, unless a newer one is known. */
+  publish(invitation: object): Promise<void> {
+    return this.store.log.publish(invitation, { isTrusted: true });
   }
 
   /** No further node deploys the app. @throws MeshError PERMISSION_DENIED */
   async withdraw(name: string, call: CallContext): Promise<void> {
     const last = this.get(name);
     if (last === undefined || last.isWithdrawn) return;
-    const version = this.records.newVersion(name);
-    await this.publish(await this.records.sign({ ...last, version, isWithdrawn: true }, call));
+    await this.publish(await this.store.prepare({ ...last, isWithdrawn: true }, call));
   }
 
   /** A label that was removed before any app used it has no signed removal, and a stolen node could list it again. */
@@ -190,6 +198,6 @@ export class Invitations implements Service {
   #verdictsOn({ labels }: AppRecord, node: NodeId): (boolean | undefined)[] {
     return labels === null
       ? [false]
-      : termsOf(labels).map(({ key, value }) => this.#labels.has(node, key, value));
+      : termsOf(labels).map(({ key, value }) => this.#labels().has(node, key, value));
   }
 }

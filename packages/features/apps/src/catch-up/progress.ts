@@ -22,15 +22,15 @@ export function catchUpOf(
   node: NodeId,
 ): Progress | undefined {
   const { nodes, registry } = components;
-  const invitations = registry.invitations.loaded;
-  const invitation = invitations?.openFor(record);
+  const { invitations } = registry;
+  const invitation = invitations.openFor(record);
   if (invitation === undefined || registry.copyOn(record, node) === undefined) return undefined;
   const [name, revision] = [nodes.nameOf(node), `revision ${record.revision.number}`];
-  const status = invitations?.statuses.of(node, record.name, {
+  const status = invitations.statuses.of(node, record.name, {
     version: invitation.version,
     digest: invitation.copy,
   });
-  if (status?.state === "failed")
+  if (status.state === "failed")
     return { state: "failed", text: `${name} could not deploy ${revision}. ${status.problem}` };
   return {
     state: "pending",
@@ -53,7 +53,7 @@ export function whyNotInvited(
   record: AppRecord,
   node: NodeId,
 ): string | undefined {
-  if (registry.invitations.loaded?.openFor(record) === undefined) return undefined;
+  if (registry.invitations.openFor(record) === undefined) return undefined;
   if (registry.copyOn(record, node) !== undefined) return undefined;
   return `${nodes.nameOf(node)} will not deploy the app by itself. That needs labels from a join token or a user, not from a card`;
 }

@@ -55,10 +55,9 @@ export function serveBundle(
 ): Promise<Uint8Array> {
   return answerRequest(bundleMethod, payload, async ({ name }) => {
     const record = registry.require(name);
-    const invitations = registry.invitations.loaded;
-    const invitation = invitations?.openFor(record);
+    const invitation = registry.invitations.openFor(record);
     const isInvited = invitation !== undefined && registry.copyOn(record, from) !== undefined;
-    if (!isInvited || (await invitations?.records.problemOf(invitation)) !== undefined)
+    if (!isInvited || !(await registry.invitations.isSigned(name)))
       throw new MeshError("PERMISSION_DENIED", `No user has chosen that node for app ${name}`);
     const { bundle, record: installed } = apps.current(name);
     if (installed.revision.digest === record.revision.digest) return bundle;

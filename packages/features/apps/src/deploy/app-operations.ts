@@ -26,7 +26,10 @@ export function step<Name extends StepName>(
   input: StepInput<Name>,
   title: string,
 ): AppStep {
-  return { node, action, input, title };
+  // A plan repeats a record for each node, so it has only the signed edit, from which the step reads the rest.
+  const { fallback, record } = input as Partial<Record<"fallback" | "record", AppRecord>>;
+  const edits = { ...(record && { record: record.edit }), ...(fallback && { fallback: fallback.edit }) };
+  return { node, action, input: { ...input, ...edits }, title };
 }
 
 /** @throws MeshError as `Operations.start` */

@@ -20,7 +20,7 @@ import { localHostOf } from "../names/hosts.ts";
 import { checkImagesHere, readUndoDate } from "../node-procedures.ts";
 import { requireAccepted } from "../plan/requirements.ts";
 import type { NamesPort } from "../ports.ts";
-import type { AppRecord } from "../records.ts";
+import type { AppRecord, AppSpec } from "../records.ts";
 import { remarksOnDependents } from "../status/dependents.ts";
 import {
   type AppStep,
@@ -73,7 +73,7 @@ export class Deployer {
     const { newId, nodes, planner, registry } = this.#components;
     const { name } = request;
     requireIdle(this.#components, name);
-    registry.records.requireRevision(name, `The app ${name}`, call);
+    registry.store.requireRevisions([name], call);
     const known = registry.get(name);
     const before = known && registry.withGuests(known);
     const { candidates, domain, running, view, ...planned } = await planner.plan(
@@ -112,7 +112,7 @@ export class Deployer {
       call,
     );
     endDryRun(call);
-    call.tell?.({ revision: registry.records.revisionWith(record) });
+    call.tell?.({ revision: registry.revisionWith(record) });
     const title = `Deploy app ${name}`;
     // A caller that asked for no plan sees only these.
     const remarks = [...new Set([...view.nodes.flatMap((plan) => plan.remarks), ...view.remarks])];
@@ -228,7 +228,7 @@ export class Deployer {
       { kind: "apps.delete", name, title, stages: [steps], remarks, access },
       call,
     );
-    await registry.invitations.loaded?.withdraw(name, call);
+    await registry.invitations.withdraw(name, call);
     await ports.endGrants?.(name, deleterByName(call, "apps"));
     return operation;
   }
@@ -267,11 +267,7 @@ export class Deployer {
   }
 
   /** Planning takes a while. @param before the record that the draft was made from */
-  #sign(
-    before: AppRecord | undefined,
-    draft: Omit<AppRecord, "signature" | "version">,
-    call: CallContext,
-  ): Promise<AppRecord> {
+  #sign(before: AppRecord | undefined, draft: AppSpec, call: CallContext): Promise<AppRecord> {
     const { registry } = this.#components;
     if (registry.get(draft.name)?.version !== before?.version)
       throw new MeshError("ABORTED", `Somebody has just changed app ${draft.name}. Try again`);
@@ -325,12 +321,7 @@ export class Deployer {
     const { labels, name } = record;
     const node = nodes.at(-1);
     if (labels === null || node === undefined) return [];
-    const invitation = await (await registry.invitations.load()).sign(
-      record,
-      registry.get(name),
-      change,
-      call,
-    );
+    const invitation = await registry.invitations.sign(record, registry.get(name), change, call);
     if (invitation === undefined) return [];
     return [
       [step(node, "apps.invite", { name, invitation }, "Offer the app to other nodes with its labels")],

@@ -49,7 +49,7 @@ export async function findRevision(
     if (digest === record.revision.digest) return { revision: record.revision, bundle };
     const revision = digest === record.previous?.digest ? record.previous : undefined;
     if (revision !== undefined) earlier ??= { revision, bundle };
-    else if (own.name === name && own.revision.digest === digest && !(await registry.records.problemOf(own)))
+    else if (own.name === name && own.revision.digest === digest && (await registry.isSigned(own)))
       earlier ??= { revision: own.revision, bundle };
   }
   const reportedOn = (node: NodeId) => documents.node(node).collection(instanceReportsCollection).get(name);

@@ -7,9 +7,9 @@ import { describe, expect, it } from "vitest";
 import { bundleDigest } from "../bundle.ts";
 import { manifest } from "../manifest.ts";
 import { belongsHere, isHeld, LocalApps } from "../node/local-apps.ts";
-import { appDigest, appRecordSchema } from "../records.ts";
 import { placesOf, revisionFolder } from "../root/places.ts";
 import { readHooks, readInstallation, readInstalledLayout } from "../root/state.ts";
+import { formerApps } from "./records.ts";
 
 const [copy, operation] = ["01JAAAAAAAAAAAAAAAAAAAA001", "01JAAAAAAAAAAAAAAAAAAAA002"];
 const node = "12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBDWez9kSCVe2Xo";
@@ -28,6 +28,8 @@ const record = {
 };
 
 describe("a node's copy of an app", () => {
+  const read = { ...record, edit: { source: "apps", former: record } };
+  const asRead = (stored: object) => ({ ...stored, record: read });
   const files = [{ path: "compose.yaml", content: btoa("services: {}"), isExecutable: false }];
   const current = {
     record,
@@ -77,7 +79,7 @@ describe("a node's copy of an app", () => {
   it("still belongs on its node, with the files that its record names", async () => {
     const apps = await open({});
     expect(belongsHere(apps.get("wiki"), copy, node)).toBe(true);
-    expect(apps.current("wiki")).toEqual(current);
+    expect(apps.current("wiki")).toEqual(asRead(current));
     expect(bundleDigest(apps.current("wiki").bundle)).toBe(digest);
   });
 
@@ -87,7 +89,12 @@ describe("a node's copy of an app", () => {
     ["0.4.0", { ...withMounts, copy, earlyInstall: "done" }, layout],
   ])("keeps the unfinished change of release %s", async (_, stored, expected) => {
     const app = (await open({ change: stored })).get("wiki");
-    expect(app.change).toEqual({ ...stored, layout: expected });
+    expect(app.change).toEqual({
+      ...asRead(stored),
+      fallback: read,
+      next: asRead(current),
+      layout: expected,
+    });
     expect(isHeld(app)).toBe(true);
   });
 });
@@ -96,7 +103,7 @@ it.each([
   ["0.2.0 or 0.3.0", record],
   ["0.4.0", { ...record, lineage: { writer: "0".repeat(8), seen: {}, floor: 0 } }],
 ])("an app's record from release %s keeps the digest that was signed", (_, stored) => {
-  expect(appDigest(appRecordSchema.parse(stored))).toBe(SIGNED_DIGEST);
+  expect(formerApps.sources[0]?.read(stored)?.digest).toBe(SIGNED_DIGEST);
 });
 
 describe("an installation", () => {

@@ -88,8 +88,8 @@ export class FullSource {
 
   /** The documents know only how their last write went, which may be days ago. */
   async isDiskFull(): Promise<boolean> {
-    const { documents, registry } = this.#components;
-    return documents.status().isFull || registry.file.checkWritable().then(() => false, isUnwritable);
+    const { apps, documents } = this.#components;
+    return documents.status().isFull || apps.checkWritable().then(() => false, isUnwritable);
   }
 
   /** Lets the node that the hand-over names take the app. Call it only for a user who may move it. @throws MeshError ABORTED */
@@ -143,8 +143,7 @@ export class FullSource {
       record.version > fallback.version &&
       copyOn(record, from) !== undefined;
     if (!isDestination) return false;
-    for (const each of [record, fallback])
-      if ((await registry.records.problemOf(each)) !== undefined) return false;
+    for (const each of [record, fallback]) if (!(await registry.isSigned(each))) return false;
     registry.remember(fallback);
     return true;
   }

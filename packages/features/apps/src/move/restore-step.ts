@@ -94,7 +94,7 @@ async function requireGenuine(
 ): Promise<void> {
   const { digest } = saved.record.revision;
   if (isTrusted || digest === record.revision.digest) return;
-  if ((await registry.records.problemOf(saved.record)) === undefined) return;
+  if (await registry.isSigned(saved.record)) return;
   throw new MeshError(
     "FAILED_PRECONDITION",
     `The files in this backup of ${name} have no valid signature. If you trust it, restore it with the emergency kit's key`,

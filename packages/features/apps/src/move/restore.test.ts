@@ -131,9 +131,10 @@ describe("a restore", () => {
     for (const snapshot of [...mesh.world.repositories.values()].flat()) {
       const bundle = { ...bundleSchema.parse(snapshot.bundle), files: wikiFiles("2") };
       const record = appRecordSchema.parse(snapshot.record);
-      const revision =
-        what === "files" ? record.revision : { ...record.revision, digest: bundleDigest(bundle) };
-      Object.assign(snapshot, { bundle, record: { ...record, revision } });
+      const digest = what === "files" ? record.revision.digest : bundleDigest(bundle);
+      const text = Reflect.get(record.edit, "text") as string;
+      const edit = { ...record.edit, text: text.replace(record.revision.digest, digest) };
+      Object.assign(snapshot, { bundle, record: { ...record, edit } });
     }
     expect((await mesh.operate(restoreApp, ON_B)).problem?.message).toMatch(
       /do not match|no valid signature/,

@@ -2,7 +2,7 @@ import type { Documents } from "@pi-controller/document";
 import { isLoopback } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { volumesCollection } from "../cluster-data/volume-messages.ts";
-import { appsCollection, instanceReportsCollection } from "../records.ts";
+import { instanceReportsCollection } from "../records.ts";
 
 /** Whether any of these nodes has a volume, whose backups use the transfer port. */
 export function hasVolumes(documents: Pick<Documents, "node">, nodes: readonly NodeId[]): boolean {
@@ -13,21 +13,20 @@ export function hasVolumes(documents: Pick<Documents, "node">, nodes: readonly N
  * Tells the firewall about apps. It reads stored reports, so that no port closes while the peer restarts.
  *
  * @param transferPort open in any mesh with apps, since any node may become a keeper or a move's destination
- * @param hasClusterApps their backups use that port too
+ * @param hasApps also true for apps and volumes in clusters, whose backups use that port too
  */
 export function firewallPorts(
-  documents: Pick<Documents, "mesh" | "node" | "own">,
+  documents: Pick<Documents, "node" | "own">,
   transferPort: number,
-  hasClusterApps = (): boolean => false,
+  hasApps: () => boolean,
 ) {
   return {
     ownPorts(): { proxy: number[]; transfer: number | null } {
       const reports = documents.own.collection(instanceReportsCollection).all();
       const proxy = reports.flatMap(({ proxyPort, redirectPort }) => [proxyPort, redirectPort]);
-      const hasApps = documents.mesh.collection(appsCollection).all().length > 0 || hasClusterApps();
       return {
         proxy: [...new Set(proxy.filter((port) => port !== null))].sort((one, other) => one - other),
-        transfer: hasApps ? transferPort : null,
+        transfer: hasApps() ? transferPort : null,
       };
     },
     publishedPorts(node: NodeId): string[] {

@@ -157,6 +157,11 @@ export class LocalApps {
     return this.#file.load();
   }
 
+  /** @throws if the disk cannot store a change */
+  checkWritable(): Promise<void> {
+    return this.#file.checkWritable();
+  }
+
   all(): readonly (readonly [string, LocalApp])[] {
     return this.#file.all().map(([name]) => [name, this.get(name)]);
   }

@@ -17,6 +17,9 @@ export class Removal {
   /** Call it inside `LocalApps.exclusively`. */
   async remove({ deleteData, name, record }: StepInput<"apps.remove">): Promise<void> {
     const { nodes, registry } = this.#components;
+    // The step's signer may have no other right than to delete this app.
+    if (record.name !== name || record.state !== "deleted")
+      throw new MeshError("INVALID_ARGUMENT", `The step's record is no deletion of app ${name}`);
     await registry.publish(record);
     if (registry.get(name)?.state !== "deleted")
       throw new MeshError("ABORTED", `App ${name} was deployed again meanwhile`);

@@ -53,7 +53,7 @@ export class Steps {
       "apps.receive": this.#exclusive((input, step) => moves.receive(input, step)),
       "apps.hand-over": this.#exclusive((input, step) => moves.handOver(input, step)),
       "apps.apply": this.#lastStep((input, step) => this.#apply(input, step)),
-      "apps.invite": async ({ invitation }) => (await registry.invitations.load()).publish(invitation),
+      "apps.invite": ({ invitation }) => registry.invitations.publish(invitation),
       "apps.remove": this.#lastStep(this.#unlessConflicting((input) => removal.remove(input))),
       "apps.restore-file": this.#lastStep((input, step) => components.reader.restore(input, step)),
       "apps.back-up": (input, step) => this.#backUp(input, step),

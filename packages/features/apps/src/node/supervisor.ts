@@ -198,7 +198,7 @@ export class Supervisor {
     if (record === undefined) return undefined;
     // The same goes for a copy that the record has never named, while its invitation cannot be read.
     const isGuest = apps.get(app).committed?.copy !== undefined && copyOn(record, nodes.self) === undefined;
-    if (isGuest && record.state !== "deleted" && registry.invitations.loaded?.get(app) === undefined)
+    if (isGuest && record.state !== "deleted" && registry.invitations.get(app) === undefined)
       return undefined;
     // A full disk may not have stored the record that has taken the app from here.
     const isOutdated = mode === "fenced" && record.version <= overrules;

@@ -22,7 +22,7 @@ export function placementProblems(components: Components): Problem[] {
       wording === undefined ? [] : [{ ...aboutApp(name), ...wording, key, isMeshWide: true }];
     const operation = runningOperation(components, name);
     if (operation !== undefined) return listed(`app stuck ${name}`, stuckChange(components, name, operation));
-    const labelled = components.registry.invitations.loaded?.listedFor(record) ?? [];
+    const labelled = components.registry.invitations.listedFor(record);
     const waiting = labelled.filter(
       (node) => copyOn(placed, node) === undefined && components.nodes.isAlive(node),
     );

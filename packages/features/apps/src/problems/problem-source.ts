@@ -30,7 +30,7 @@ export function appProblemSource(
       const unused = isKeeper
         ? (await import("./unused-repositories.ts")).unusedRepositories(components)
         : [];
-      if (registry.file.isUnreadable || !hasApps()) return unused;
+      if (!hasApps()) return unused;
       const { placementProblems } = await import("./placement-problems.ts");
       return [...placementProblems(components), ...unused];
     },

@@ -1,43 +1,47 @@
 import { isDeepStrictEqual } from "node:util";
-import { RecordLoader } from "@pi-controller/feature/lazy-service";
-import type { Signer } from "@pi-controller/feature/signing";
-import { type StateFormat, type StateMap, stateMap } from "@pi-controller/feature/state";
-import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import { Emitter, type Service, type Unsubscribe } from "@pi-controller/runtime";
+import { MAIN, ResourceStore } from "@pi-controller/feature/resources";
+import type { CallContext } from "@pi-controller/procedures";
+import { defineResource } from "@pi-controller/procedures/resource";
+import { Emitter, type Unsubscribe } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import type { Invitations } from "../catch-up/invitations.ts";
+import { Invitations } from "../catch-up/invitations.ts";
 import type { AppsContext } from "../context.ts";
 import { deleteApp, startApp, stopApp } from "../contract/index.ts";
+import { formerApps } from "../migrations/records.ts";
 import { hostsOf } from "../names/hosts.ts";
 import type { AppsPorts } from "../ports.ts";
 import {
   type AppRecord,
-  appDigest,
+  type AppSpec,
   appRecordSchema,
-  appsCollection,
+  appSpecSchema,
   copyOn,
   instanceReportsCollection,
-  invitationsCollection,
 } from "../records.ts";
 
-export type AppDraft = Omit<AppRecord, "signature" | "version">;
+const mayDeploy = { verb: "create", resource: "apps" } as const;
 
-export const recordsFormat: StateFormat<AppRecord, StateMap<AppRecord>> = stateMap(appRecordSchema);
+/** It is in no contract, because only operations change what an app runs. */
+const composeApps = defineResource({
+  kind: "apps",
+  noun: "app",
+  limit: 10_000,
+  spec: appSpecSchema,
+  verbs: [],
+  rights: { save: mayDeploy },
+});
 
 const REMEDY =
-  "Check where the app runs, and with which files. Repeat the deployment, move or stop if you still want it, and then discard this edit.";
+  "Check where the app runs, and with which files. Repeat the deployment, move, stop or deletion if you still want it, and then discard this edit.";
 
-/** The newest record of each app that this node has verified. Start it with `afterLoading`. */
-export class AppRegistry implements Service {
-  readonly name = "app records";
-  readonly records: VersionedCollection<AppRecord>;
-  readonly file: StateMap<AppRecord>;
-  /** A service of its own, which starts after this one. */
-  readonly invitations: RecordLoader<Invitations>;
+/** The newest record of each app that this node has accepted. Pass both of its stores to `withResources`. */
+export class AppRegistry {
+  readonly store: ResourceStore<AppSpec>;
+  readonly invitations: Invitations;
   readonly #context: AppsContext;
   readonly #changes: Emitter<void>;
-  /** By name. See `remember`. */
-  readonly #unsaved = new Map<string, AppRecord>();
+  /** By name. */
+  readonly #records = new Map<string, AppRecord>();
   #hosts: readonly string[] = [];
   /** The highest version signed here. An operation's records are signed long before they are published. */
   #lastSigned = 0;
@@ -45,93 +49,60 @@ export class AppRegistry implements Service {
   constructor(context: AppsContext, labels: AppsPorts["labels"]) {
     this.#context = context;
     this.#changes = new Emitter((error) => context.logger.error({ error }, "A listener for apps failed"));
-    this.file = context.state.open("records", recordsFormat);
-    this.invitations = new RecordLoader(
-      "app invitations",
-      {
-        logger: context.logger,
-        published: () => context.documents.mesh.collection(invitationsCollection),
-        isStored: () => context.state.exists("invitations"),
-      },
-      async () => {
-        const { Invitations } = await import("../catch-up/invitations.ts");
-        return new Invitations(context, await labels(), () => this.#changes.emit());
-      },
-    );
-    this.records = new VersionedCollection(context, {
-      kind: "app",
-      collection: appsCollection,
-      copy: { ...ownCopyIn(this.file), put: (_, record) => this.#store(record) },
-      digestOf: appDigest,
-      keyOf: ({ name }) => name,
-      rightsOf: ({ name, state }) => ({
-        anyOf: [
-          { verb: "create", resource: "apps" },
-          { verb: state === "deleted" ? "delete" : "update", resource: "apps", name },
-        ],
+    this.invitations = new Invitations(context, labels, () => this.#changes.emit());
+    this.store = new ResourceStore(context, composeApps, {
+      isDeletion: ({ state }) => state === "deleted",
+      rightsOf: (name, spec) => ({
+        anyOf: [mayDeploy, { verb: isDeployed(spec) ? "update" : "delete", resource: "apps", name }],
       }),
       describe: ({ name, state }) => `App ${name} (${state})`,
-      isDeletion: ({ state }) => state === "deleted",
-      removerOf:
-        ({ name }) =>
-        (call) =>
-          context.calls.call(deleteApp, { name }, call),
-      conflicts: {
-        contentOf: (record) => ({
-          ...settingsOf(record),
-          state: record.state,
-          instances: record.instances.map(({ copy, node }) => `${context.nodes.nameOf(node)} (copy ${copy})`),
-        }),
-        pageOf: ({ name, state }) => (state === "deleted" ? "apps" : `apps/compose/${name}`),
-        restorerOf: (lost, current) => {
-          const { name, state } = lost;
-          if (state === "deleted") return undefined;
-          // Any other record could start an outdated copy of the data, or name files that no node has.
-          if (current.state === "deleted" || !isDeepStrictEqual(settingsOf(lost), settingsOf(current)))
-            return REMEDY;
-          return (call) => context.calls.call(state === "running" ? startApp : stopApp, { name }, call);
-        },
+      present: (spec) => ({
+        ...settingsOf(spec),
+        state: spec.state,
+        instances: spec.instances.map(({ copy, node }) => `${context.nodes.nameOf(node)} (copy ${copy})`),
+      }),
+      pageOf: (name) => (isDeployed(this.get(name)) ? `apps/compose/${name}` : "apps"),
+      restorable: (lost) => {
+        const current = this.get(lost.name);
+        // Any other record could start an outdated copy of the data, or name files that no node has.
+        const isStartOrStop =
+          isDeployed(lost) && isDeployed(current) && isDeepStrictEqual(settingsOf(lost), settingsOf(current));
+        return isStartOrStop ? lost : REMEDY;
       },
+      saveAgain: (name, spec, call) => this.#saveAgain(name, spec, call),
+      // Their files and data are in backups of their own: see `backup-part.ts`.
+      backup: false,
+      formerly: formerApps,
     });
-  }
-
-  async start(): Promise<void> {
-    this.#hosts = this.all().flatMap(hostsOf);
-    await this.records.start();
-    // After a read error, the listeners have started first.
-    this.#changes.emit();
-  }
-
-  stop(): Promise<void> {
-    return this.records.stop();
+    this.store.observe((name) => {
+      if (name !== undefined) this.#read(name);
+    });
   }
 
   /** Includes deleted apps. */
   all(): readonly AppRecord[] {
-    return this.file.values().map((record) => this.#newestOf(record));
+    return [...this.#records.values()];
   }
 
   get(name: string): AppRecord | undefined {
-    const stored = this.file.get(name);
-    return stored && this.#newestOf(stored);
+    return this.#records.get(name);
   }
 
   /** Takes in the records, invitations and labels that have arrived. */
   async adopt(): Promise<void> {
-    await this.records.adopt();
-    await (await this.invitations.ifUsed())?.adopt();
+    await this.store.log.adopt();
+    await this.invitations.adopt();
   }
 
   /** The id of the copy that a node may run, because the record names the node, or the node is invited. */
   copyOn(record: AppRecord | undefined, node: NodeId): string | undefined {
-    return record && (copyOn(record, node) ?? this.invitations.loaded?.copyOn(record, node));
+    return record && (copyOn(record, node) ?? this.invitations.copyOn(record, node));
   }
 
   /** Adds the invited nodes that have deployed the app by themselves. The result must be signed again before it is stored or sent. */
   withGuests(record: AppRecord): AppRecord {
     const { documents, nodes } = this.#context;
-    const invitations = this.invitations.loaded;
-    const copy = invitations?.for(record)?.copy;
+    const copy = this.invitations.for(record)?.copy;
     if (copy === undefined) return record;
     const guests = nodes
       .all()
@@ -148,11 +119,24 @@ export class AppRegistry implements Service {
     return this.withGuests(this.require(name));
   }
 
-  /** Obeys a trusted record that a full disk cannot store, until the peer stops or stores a newer one. */
+  /** Obeys a trusted record that a full disk cannot store yet, unless a newer one is known. */
   remember(record: AppRecord): void {
-    if (record.version <= (this.get(record.name)?.version ?? 0)) return;
-    this.#unsaved.set(record.name, record);
-    this.#changes.emit();
+    const { log } = this.store;
+    const edit = log.decode(record.edit);
+    if (edit !== undefined && record.version > (this.get(record.name)?.version ?? 0))
+      log.receiveTrusted([edit]);
+  }
+
+  /** Whether a record from another node or a backup has a valid signature. */
+  async isSigned(record: AppRecord): Promise<boolean> {
+    const { log } = this.store;
+    const edit = log.decode(record.edit);
+    return edit !== undefined && (await log.problemOf(edit)) === undefined;
+  }
+
+  /** The entity tag that the app has once this record is published. */
+  revisionWith(record: AppRecord): string {
+    return this.store.log.decode(record.edit)?.digest.slice(0, 16) ?? "none";
   }
 
   /** @throws MeshError NOT_FOUND, also for a deleted app */
@@ -163,10 +147,9 @@ export class AppRegistry implements Service {
     return record;
   }
 
-  /** The host names of all apps. While the file is unreadable, unverified records reserve their names too. */
+  /** The host names of all apps. */
   hosts(): readonly string[] {
-    if (!this.file.isUnreadable) return this.#hosts;
-    return this.#context.documents.mesh.collection(appsCollection).all().flatMap(hostsOf);
+    return this.#hosts;
   }
 
   observe(listener: () => void): Unsubscribe {
@@ -179,10 +162,11 @@ export class AppRegistry implements Service {
    *
    * @throws MeshError PERMISSION_DENIED
    */
-  sign(draft: AppDraft, signer: Signer): Promise<AppRecord> {
-    const nowMs = Math.floor(this.#context.now());
-    this.#lastSigned = Math.max(this.records.nextVersion(draft.name), nowMs, this.#lastSigned + 1);
-    return this.records.sign({ ...draft, version: this.#lastSigned }, signer);
+  async sign(spec: AppSpec, call: CallContext): Promise<AppRecord> {
+    this.#lastSigned = Math.max(Math.floor(this.#context.now()), this.#lastSigned + 1);
+    const record = await this.#sign(spec, this.#lastSigned, call);
+    this.#lastSigned = Math.max(this.#lastSigned, record.version);
+    return record;
   }
 
   /**
@@ -192,35 +176,43 @@ export class AppRegistry implements Service {
    * @param afterMs when the last known operation on the app ended, as Unix time in ms. It outranks that operation's records
    * @throws MeshError PERMISSION_DENIED
    */
-  signState(record: AppRecord, afterMs: number, signer: Signer): Promise<AppRecord> {
-    const least = Math.floor(Math.min(afterMs, this.#context.now()));
-    return this.records.sign(
-      { ...record, version: Math.max(this.records.nextVersion(record.name), least) },
-      signer,
-    );
+  signState(spec: AppSpec, afterMs: number, call: CallContext): Promise<AppRecord> {
+    return this.#sign(spec, Math.floor(Math.min(afterMs, this.#context.now())), call);
   }
 
-  /** Stores a record that the user or a signed step has given, and publishes it, unless a newer one is known. */
-  async publish(record: AppRecord): Promise<void> {
-    await this.records.adopt();
-    await this.records.keep(record);
-    if (this.get(record.name)?.version === record.version) await this.records.publish(record.name);
+  /** Stores a record that the user or a signed step has given, unless a newer one is known. */
+  publish({ edit }: AppRecord): Promise<void> {
+    return this.store.log.publish(edit, { isTrusted: true });
   }
 
-  #newestOf(stored: AppRecord): AppRecord {
-    const unsaved = this.#unsaved.get(stored.name);
-    return unsaved !== undefined && unsaved.version > stored.version ? unsaved : stored;
+  async #sign(spec: AppSpec, leastVersion: number, call: CallContext): Promise<AppRecord> {
+    return appRecordSchema.parse(await this.store.prepare(spec, call, { leastVersion }));
   }
 
-  async #store(record: AppRecord): Promise<void> {
-    await this.file.set(record.name, record);
+  /** Removes an app in a review, keeps a record that this node cannot verify, or repeats a lost start or stop. */
+  async #saveAgain(name: string, spec: AppSpec | undefined, call: CallContext): Promise<unknown> {
+    const { calls } = this.#context;
+    if (spec === undefined) return calls.call(deleteApp, { name }, call);
+    if (this.store.isContested(name)) return this.publish(await this.signState(spec, 0, call));
+    return calls.call(spec.state === "running" ? startApp : stopApp, { name }, call);
+  }
+
+  #read(name: string): void {
+    const [winner] = this.store.log.headsOf({ id: name, part: MAIN });
+    const record = appRecordSchema.safeParse(winner?.record).data;
+    if (record === undefined) return;
+    this.#records.set(name, record);
     this.#hosts = this.all().flatMap(hostsOf);
     this.#changes.emit();
   }
 }
 
+function isDeployed(spec: AppSpec | undefined): spec is AppSpec & { state: "running" | "stopped" } {
+  return spec !== undefined && spec.state !== "deleted";
+}
+
 /** The settings of an app that only an operation, such as a deployment or a move, can change. */
-function settingsOf({ backup, instances, isNameless, labels, revision, waitSeconds }: AppRecord): object {
+function settingsOf({ backup, instances, isNameless, labels, revision, waitSeconds }: AppSpec): object {
   const { digest, domain, web } = revision;
   return { files: digest, web, domain, isNameless, labels, instances, backup, waitSeconds };
 }

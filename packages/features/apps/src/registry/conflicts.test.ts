@@ -1,14 +1,14 @@
-import { afterLoading } from "@pi-controller/feature/state";
+import { withResources } from "@pi-controller/feature/resources";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { describe, expect, it } from "vitest";
 import { deployApp, getApp, moveApp, startApp, stopApp } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
-import { appDigest } from "../records.ts";
+import type { AppSpec } from "../records.ts";
 import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
-import { type AppDraft, AppRegistry } from "./app-registry.ts";
+import { AppRegistry } from "./app-registry.ts";
 
-const DRAFT: AppDraft = {
+const DRAFT: AppSpec = {
   ...{ name: "wiki", state: "running", previous: null, labels: null, instances: [] },
   ...{ isNameless: true, backup: null, waitSeconds: 1 },
   revision: {
@@ -21,8 +21,8 @@ describeResourceContract("an app's record", async () => {
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const registry = new AppRegistry(context, () => Promise.reject(new Error("The app has no labels")));
-      return { apps: { registry, services: [afterLoading([registry.file], registry)] } };
+      const registry = new AppRegistry(context, () => expect.unreachable("The app has no labels"));
+      return { apps: withResources([registry.store], { registry }) };
     },
   });
   await mesh.add("a", "b", "c");
@@ -40,7 +40,7 @@ describeResourceContract("an app's record", async () => {
     },
     // A deployment has no button, so the user follows the remedy and makes it again.
     conflicts: async (at) =>
-      (await registryAt(at).records.conflicts()).map((conflict) => ({
+      ((await mesh.peer(at).features.apps.conflicts?.()) ?? []).map((conflict) => ({
         ...conflict,
         restore: () => save(at, (conflict.lost.content as { waitSeconds: Variant } | null)?.waitSeconds),
       })),
@@ -103,11 +103,4 @@ describe("an app", () => {
       mesh.call(deployApp, { ...WIKI, files: wikiFiles() }, { context: { ifMatch } }),
     ).rejects.toThrow("The app wiki has changed since you read it");
   });
-});
-
-it("an app's digest leaves out the lineage", () => {
-  const record = { ...DRAFT, version: 1 };
-  expect(appDigest({ ...record, lineage: { writer: "a", seen: { a: 1 }, floor: 0 } })).toBe(
-    appDigest(record),
-  );
 });

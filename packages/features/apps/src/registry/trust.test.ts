@@ -1,13 +1,14 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
-import { TEST_PASSWORD } from "@pi-controller/feature/testing";
+import type { Edit } from "@pi-controller/feature/resources";
+import { ForgedEdits, TEST_PASSWORD } from "@pi-controller/feature/testing";
 import type { StepAction } from "@pi-controller/operations";
 import { MeshError, MINUTE_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as api from "../contract/index.ts";
 import { step } from "../deploy/app-operations.ts";
-import { type AppRecord, appsCollection } from "../records.ts";
+import { type AppRecord, appRecordSchema } from "../records.ts";
 import { AppMesh, DB_PASSWORD, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 
 const TO_B = { ...WIKI, node: idOf("b") };
@@ -55,14 +56,22 @@ describe("rights", () => {
 });
 
 describe("a stolen node", () => {
-  const write = (mesh: AppMesh, record: AppRecord) =>
-    mesh.node("b").documents.mesh.collection(appsCollection).put("wiki", record);
+  const editsAtB = (mesh: AppMesh) => new ForgedEdits(mesh.node("b"), "apps");
+
+  /** A later edit with these changes, and with the signature of the present one. */
+  function forged(mesh: AppMesh, changes: object): Edit {
+    const edit = editsAtB(mesh).all()[0] as Edit;
+    return editsAtB(mesh).altered(edit, {
+      version: edit.version + 1,
+      content: { ...edit.content, ...changes },
+    });
+  }
 
   it("cannot stop or take an app with a forged record", async () => {
     const mesh = await AppMesh.withWiki();
     const record = recordIn(mesh);
     const instances = record.instances.map((instance) => ({ ...instance, node: idOf("b") }));
-    await write(mesh, { ...record, version: record.version + 1, instances });
+    await editsAtB(mesh).put(forged(mesh, { instances }));
     await mesh.clock.advance(MINUTE_MS);
     expect([mesh.serving(), mesh.machine("b").calls]).toEqual([["a"], []]);
     await mesh.call(api.stopApp, WIKI);
@@ -72,11 +81,33 @@ describe("a stolen node", () => {
 
   it("cannot bring back an old copy with an earlier record", async () => {
     const mesh = await AppMesh.withWiki();
-    const earlier = recordIn(mesh);
+    const earlier = editsAtB(mesh).all();
     await mesh.succeed(api.moveApp, { ...WIKI, node: idOf("c") });
-    await write(mesh, earlier);
+    await editsAtB(mesh).put(...earlier);
     await mesh.clock.advance(MINUTE_MS);
     expect([mesh.serving(), mesh.record()?.instances[0]?.node]).toEqual([["c"], idOf("c")]);
+  });
+
+  it("cannot change the fields of a signed record that it passes on", async () => {
+    const record = recordIn(await AppMesh.withWiki());
+    expect(appRecordSchema.parse({ ...record, version: record.version + 1, instances: [] })).toEqual(record);
+  });
+
+  it("cannot use the right to delete an app to stop it with a forged record", async () => {
+    const mesh = await AppMesh.withWiki();
+    const record = appRecordSchema.parse(forged(mesh, { state: "stopped" }).record);
+    const input = { ...WIKI, record, deleteData: false };
+    const plan = {
+      kind: "apps.delete",
+      title: "Remove the app",
+      subject: { type: "app", id: "wiki" },
+      steps: [{ ...step(idOf("a"), "apps.remove", input, "Remove the app"), id: "remove", after: [] }],
+      remarks: [],
+      access: { verb: "delete", resource: "apps", name: "wiki" },
+      onFailure: "keep",
+    } as const;
+    await mesh.finish(await mesh.operations("b").start(plan, mesh.caller({ at: "b" })));
+    expect(mesh.serving()).toEqual(["a"]);
   });
 
   it("gets no bundle with a step that the user signed for something else", async () => {
@@ -126,6 +157,19 @@ it("keeps an app running after its signer was removed, and shows it to a new nod
   await mesh.run(lapsed?.keep(mesh.caller({ at: "b" })) ?? Promise.resolve());
   await mesh.clock.advance(1_000);
   expect(await mesh.view({ at: "new" })).toMatchObject({ state: "running" });
+});
+
+it("lets a new node keep a record that it cannot verify, without a conflict on the others", async () => {
+  const mesh = await AppMesh.of();
+  await mesh.up({ files: wikiFiles(), node: idOf("a") }, { user: "bob" });
+  mesh.users.removeAsStolen("bob");
+  await mesh.add("new");
+  await mesh.clock.advance(MINUTE_MS);
+  const [unverified] = (await mesh.peer("new").features.apps.signedRecords?.[0]?.list()) ?? [];
+  await mesh.run(unverified?.keep(mesh.caller({ at: "new" })) ?? Promise.resolve());
+  await mesh.clock.advance(1_000);
+  expect(await mesh.view({ at: "new" })).toMatchObject({ state: "running" });
+  expect(await mesh.peer("a").features.apps.conflicts?.()).toEqual([]);
 });
 
 it("puts no secret into a document, event, log, audit record or plain file", async () => {

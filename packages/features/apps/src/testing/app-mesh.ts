@@ -1,6 +1,5 @@
 // The whole feature on a test mesh, with machines in memory.
 import "@pi-controller/trust/x509";
-import "../catch-up/invitations.ts";
 import "../node/app-node.ts";
 import "../node/keeper-service.ts";
 import "../problems/own-problems.ts";
@@ -8,7 +7,13 @@ import "../problems/placement-problems.ts";
 import "../requests.ts";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { StateMap } from "@pi-controller/feature/state";
-import { type CallOptions, type NodeOptions, type PeerParts, TestMesh } from "@pi-controller/feature/testing";
+import {
+  type CallOptions,
+  ForgedEdits,
+  type NodeOptions,
+  type PeerParts,
+  TestMesh,
+} from "@pi-controller/feature/testing";
 import type { Operations, OperationView } from "@pi-controller/operations";
 import type { ProcedureDefinition } from "@pi-controller/procedures";
 import { MeshError, MINUTE_MS, type NodeId } from "@pi-controller/schema";
@@ -17,7 +22,7 @@ import { type AppFile, type AppView, backUpApp, deployApp, getApp } from "../con
 import { type AppsFeature, appsFeature } from "../feature.ts";
 import { appFile } from "../files/index.ts";
 import { manifest } from "../manifest.ts";
-import { type AppRecord, appsCollection } from "../records.ts";
+import { type AppRecord, appRecordSchema } from "../records.ts";
 import { AppMachine } from "./app-machine.ts";
 import { TestPorts } from "./app-ports.ts";
 import { AppWorld, type Data } from "./app-world.ts";
@@ -123,7 +128,9 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
 
   /** The app's record in a node's copy of the mesh document. */
   record(name = "a"): AppRecord | undefined {
-    return this.node(name).documents.mesh.collection(appsCollection).get(TEST_APP);
+    const edits = new ForgedEdits(this.node(name), "apps").all().filter(({ id }) => id === TEST_APP);
+    const [newest] = edits.toSorted((one, other) => other.version - one.version);
+    return newest && appRecordSchema.parse(newest.record);
   }
 
   view(options?: CallOptions): Promise<AppView> {
@@ -253,9 +260,16 @@ export class AppMesh extends TestMesh<typeof manifest, { readonly apps: AppsFeat
       refuseWritesWhile(file as StateMap<unknown>, () => this.#fullDisks.has(node.name));
       return file;
     };
+    const ownEdits: typeof context.ownEdits = {
+      heads: (kind) => context.ownEdits.heads(kind),
+      history: (kind, id) => context.ownEdits.history(kind, id),
+      write: (kind, edits) =>
+        this.#fullDisks.has(node.name) ? Promise.reject(DISK_FULL) : context.ownEdits.write(kind, edits),
+    };
     return appsFeature(
       {
         ...context,
+        ownEdits,
         state: { ...context.state, open },
         isSimulated: this.hasSimulatedBoards,
         hasRoot: () => true,

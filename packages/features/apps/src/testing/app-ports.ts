@@ -64,7 +64,7 @@ export class TestPorts {
           return end;
         },
       }),
-      labels: async () => ({
+      labels: () => ({
         has: (id, key, value) => {
           const signed = this.#signedLabels.get(`${id}/${key}`);
           return signed === undefined ? undefined : signed !== null && signed === (value ?? signed);

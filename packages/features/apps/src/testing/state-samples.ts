@@ -2,17 +2,15 @@ import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { repositoriesFormat } from "../backup/app-backups.ts";
 import { passwordsFormat } from "../backup/passwords.ts";
-import { invitationsFormat } from "../catch-up/invitations.ts";
 import type { manifest } from "../manifest.ts";
 import { copiesFormat } from "../node/local-apps.ts";
-import type { AppRecord, Invitation } from "../records.ts";
-import { recordsFormat } from "../registry/app-registry.ts";
+import { appRecordSchema } from "../records.ts";
 
 const id = "01JAAAAAAAAAAAAAAAAAAAA001";
 const at = new Date(0).toISOString();
 const passwords = ["p".repeat(43), "q".repeat(43)];
 const place = { keeper: sampleNodeId(2), target: null };
-const record: AppRecord = {
+const record = appRecordSchema.parse({
   name: "wiki",
   version: 1,
   state: "running",
@@ -24,19 +22,9 @@ const record: AppRecord = {
   backup: { ...place, everyHours: 24, keep: 14 },
   waitSeconds: 120,
   signature: "signature",
-};
-const invitation: Invitation = {
-  ...{ name: "wiki", version: 1, placement: "b".repeat(64), revision: "c".repeat(64), copy: id },
-  ...{ nodes: [sampleNodeId(3)], excluded: [], imagesVersion: 0, saveData: true, undo: null },
-  ...{ isWithdrawn: false, signature: "signature" },
-};
+});
 
 export const stateSamples: StateSamples<typeof manifest> = {
-  records: stateSample(recordsFormat, [record, { ...record, name: "photos", state: "stopped" }]),
-  invitations: stateSample(invitationsFormat, [
-    invitation,
-    { ...invitation, name: "photos", isWithdrawn: true },
-  ]),
   copies: stateSample(copiesFormat, [
     { committed: { operation: id, record }, outdated: ["wiki:1"] },
     { fenced: { copy: id, at, isDeleted: true } },

@@ -5,7 +5,7 @@ import type { FeatureContext } from "../index.ts";
 import type { Candidate, KeptSecret, Placement, SecretsContext } from "../secrets/index.ts";
 import type { RequiredRights, SignedRecordSource } from "../signatures.ts";
 import type { StateMap } from "../state/index.ts";
-import type { FormerSource } from "./edit.ts";
+import type { Edit, FormerSource } from "./edit.ts";
 
 export type ResourceContext = Pick<
   FeatureContext,
@@ -159,6 +159,13 @@ export interface Behaviour<Spec, Shown = Spec> {
   restorable?(spec: Spec, backup?: PartRestoreRequest): Spec | string;
   /** For an undo that would delete the resource. @returns a sentence that says what to do instead, if it must not */
   whyUndoMayNotDelete?(spec: Spec): string | undefined;
+  /**
+   * For a kind that acts with its signer's rights: runs before an undo or a discarded conflict signs this edit's content as the caller.
+   * The signature of a replaced edit may be unverified.
+   *
+   * @throws MeshError to refuse that
+   */
+  checkAuthor?(edit: Edit, call: CallContext): void | Promise<void>;
   /** Makes the edit for an undo, a restored conflict or a review, if that takes more than storing it. It checks rights and `If-Match`. */
   saveAgain?(name: string, spec: Spec | undefined, call: CallContext): Promise<unknown>;
   /** What history and conflicts show and compare, if the spec has more than users have entered. */

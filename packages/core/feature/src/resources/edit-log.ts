@@ -230,7 +230,7 @@ export class EditLog implements Service {
     return true;
   }
 
-  /** Like `receive`, for edits that have come in a user's own request. They are not verified. */
+  /** Like `receive`, for edits from a user's own request or this node's old copy. They are not verified. */
   receiveTrusted(edits: readonly Edit[]): void {
     this.#accept(edits);
     // The document is about to bring them. They are written back later, in case the sender dies before it has.

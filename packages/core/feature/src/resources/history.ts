@@ -85,7 +85,11 @@ export async function undo<Spec extends object>(
         if (refusal !== undefined) throw new MeshError("FAILED_PRECONDITION", refusal);
         return undefined;
       }
-      if (target !== undefined) return restored(store, target.spec);
+      if (target !== undefined) {
+        const edit = edits.find(({ digest }) => digest.startsWith(target.revisionId)) as Edit;
+        await store.behaviour.checkAuthor?.(edit, call);
+        return restored(store, target.spec);
+      }
       const which = to === undefined ? "The previous revision" : `Revision ${to}`;
       throw new MeshError("NOT_FOUND", `${which} is not in the history of ${store.subjectOf(name)}`);
     },

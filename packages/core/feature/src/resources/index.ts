@@ -1,5 +1,5 @@
 export type { Behaviour, Change, Formerly, ResourceContext, Saved, Stored } from "./behaviour.ts";
-export { decodeAny, type Edit, type EditRecord, hasSeen, MAIN } from "./edit.ts";
+export { decodeAny, digestOf as editDigestOf, type Edit, type EditRecord, hasSeen, MAIN } from "./edit.ts";
 export { type Founder, firstEdit } from "./first-edit.ts";
 export { historyOf, type Revision, undo } from "./history.ts";
 export * from "./on-nodes/index.ts";

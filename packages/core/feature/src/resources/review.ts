@@ -105,7 +105,10 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
           restore: (call) =>
             store.restore(store.nameOfId(winner.id), () => spec && restored(store, spec), call, lost),
         }),
-    discard: (call) => store.confirm(winner, alike(), call),
+    async discard(call) {
+      await store.behaviour.checkAuthor?.(winner, call);
+      await store.confirm(winner, alike(), call);
+    },
   };
 }
 

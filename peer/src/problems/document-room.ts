@@ -3,7 +3,7 @@ import type { Problem } from "@pi-controller/feature/problems";
 
 /** For the collections whose names do not tell users what they hold. */
 const CONTENTS: Readonly<Record<string, string>> = {
-  "lost-standing-jobs": "conflicts of schedules and services",
+  "resources/jobs": "schedules and services",
   "standing-jobs": "schedules and services",
   trust: "members, users and tokens",
 };

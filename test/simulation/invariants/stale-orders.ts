@@ -1,4 +1,5 @@
-import { standingJobsCollection } from "@pi-controller/jobs/testing";
+import { ForgedEdits } from "@pi-controller/feature/testing";
+import { jobResource } from "@pi-controller/jobs/contract";
 import type { RunHistory } from "../jobs/run-history.ts";
 import type { Submission } from "../workload/job-submissions.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
@@ -78,6 +79,8 @@ export class NothingStaleStarts implements Invariant {
 }
 
 function knowsWithdrawal({ peer }: SimulatedMachine, name: string): boolean {
-  const record = peer?.core.documents.mesh.collection(standingJobsCollection).get(name);
-  return record !== undefined && (JSON.parse(record.text) as { state: string }).state !== "active";
+  const edits = peer === undefined ? [] : new ForgedEdits(peer.core, jobResource.kind).all();
+  return edits.some(
+    (edit) => edit.name === name && (edit.content === null || edit.content["paused"] === true),
+  );
 }

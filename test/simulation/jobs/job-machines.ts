@@ -2,6 +2,8 @@ import { manifests } from "@pi-controller/catalog/manifests";
 import { createScheduler, oldCopyWatch, SimulatedRunner } from "@pi-controller/jobs/testing";
 import type { LockUsers } from "../locks/lock-members.ts";
 import type { CardCopy, OldCards } from "../locks/old-cards.ts";
+import { signaturesBy } from "../outputs/home-features.ts";
+import { ownEditsOn } from "../outputs/state-files.ts";
 import type { SimulatedMachine } from "../world/simulated-machine.ts";
 import type { World } from "../world/world.ts";
 import { SimulatedJobDatabase } from "./job-database.ts";
@@ -39,7 +41,12 @@ export class JobMachines {
       const context = parts.meshContext(manifests.jobs);
       const oldCopy = oldCopyWatch(context);
       const ports = { runner: processRunner(runner, { clock, random }), locks, database, oldCopy };
-      return [{ ...createScheduler(context, ports), storageServices: [oldCopy] }];
+      const signatures = signaturesBy(context.evidence);
+      const jobs = createScheduler(
+        { ...context, signatures, ownEdits: ownEditsOn(machine), confirm: async () => {} },
+        ports,
+      );
+      return [{ ...jobs, storageServices: [...(jobs.storageServices ?? []), oldCopy] }];
     };
   }
 

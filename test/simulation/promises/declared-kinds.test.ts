@@ -69,7 +69,7 @@ it("lets a file save every kind that does not name the command which makes it", 
   const onlyListed = declared.filter(({ kind }) => fileProcedures(kind).save === undefined);
   const unexplained = onlyListed.filter(({ kind }) => kind.file?.madeBy === undefined);
   // Their sections are written by hand.
-  expect(unexplained.map(({ kind }) => kind.kind).toSorted()).toEqual(["node-templates", "rules"]);
+  expect(unexplained.map(({ kind }) => kind.kind).toSorted()).toEqual(["jobs", "node-templates", "rules"]);
 });
 
 it("names only commands that exist", () => {

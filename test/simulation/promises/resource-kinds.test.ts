@@ -9,7 +9,7 @@ const CONTRACTS: readonly (readonly [kind: string, title: string, file: string])
   ["app", "an app's record", "apps/src/registry/conflicts.test.ts"],
   ["device-change", "The labels of a device whose node is off", "devices/src/changes/labels.test.ts"],
   ["device-change", "The wiring of a device whose node is off", "devices/src/changes/pending.test.ts"],
-  ["job", "a schedule", "jobs/src/conflicts.test.ts"],
+  ["job", "a schedule", "jobs/src/standing/conflicts.test.ts"],
   ["rule-change", "a rule", "rules/src/splits.test.ts"],
 ];
 

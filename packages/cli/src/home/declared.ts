@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { askPassword, type Caller, plainText } from "@pi-controller/cli-kit";
 import { kinds } from "@pi-controller/client/kinds";
+import { jobResource } from "@pi-controller/jobs/contract";
 import {
   meshLocation,
   meshTimeZone,
@@ -81,7 +82,7 @@ export const nodes: Section<DeclaredItem<NodeNaming>> = {
 export const declaredSections: readonly Section[] = kinds
   .filter(
     ({ kind }) =>
-      ![viewsKind, ruleResource, meshLocation, meshTimeZone, nodeNaming, nodeTemplates].some(
+      ![viewsKind, jobResource, ruleResource, meshLocation, meshTimeZone, nodeNaming, nodeTemplates].some(
         (each) => each.kind === kind,
       ),
   )

@@ -96,7 +96,7 @@ export interface Feature {
   /** Called first when the peer stops, before anything waits for the disk or the network. `comesBack` marks a planned restart. */
   readonly beforeStop?: (stop: { readonly comesBack: boolean }) => void;
 
-  /** Called on the node where a user has set the mesh's time zone. Moves that user's schedules; see `ZoneFollowers`. */
+  /** Called on the node where a user has set the mesh's time zone. Moves that user's schedules; see `followsAfterSave`. */
   readonly followTimeZone?: (timeZone: string, call: CallContext) => Promise<void>;
   /** Called with each sample of this machine's metrics. */
   readonly onMetricsSample?: (sample: MetricsSample) => void;

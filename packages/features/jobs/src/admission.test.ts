@@ -1,7 +1,7 @@
 // Tests what a misbehaving member, or a user without the right, can and cannot make a node do.
 import { describe, expect, it, vi } from "vitest";
 import { cancelJob, deleteJob, followJob, getJob, listJobs, resumeJob, submitJob } from "./contract/index.ts";
-import { digestOf, parseJob, type SignedJob, summaryOf } from "./model/definition.ts";
+import { digestOf, parseJob, type SignedJob, signedJobSchema, summaryOf } from "./model/definition.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 const ABC = ["pi-a", "pi-b", "pi-c"];
@@ -94,12 +94,12 @@ describe("a service in the mesh document", () => {
   it("stays deleted when its old record is written back", async () => {
     const mesh = await JobMesh.start(["pi-a"]);
     await submit(mesh);
-    const old = storedJob(mesh, "pi-a", "web");
+    const old = mesh.edits.all();
     await mesh.call(deleteJob, { id: "web" });
-    await mesh.records.put("web", old);
+    await mesh.edits.put(...old);
     await mesh.clock.advance(60_000);
     expect(mesh.machine("pi-a").runner.running).toEqual([]);
-    expect(mesh.records.get("web")?.text).toContain('"state":"deleted"');
+    expect(mesh.edits.all()).toContainEqual(expect.objectContaining({ content: null }));
   });
 
   it.each([
@@ -109,15 +109,18 @@ describe("a service in the mesh document", () => {
     const mesh = await JobMesh.start(["pi-a", "stolen", "new"]);
     await mesh.kill("new");
     await submit(mesh);
-    const old = storedJob(mesh, "pi-a", "web");
+    const old = mesh.edits.all();
+    await mesh.clock.advance(1_000);
+    const useOldCard = mesh.copyCard("stolen");
     await mesh.call(deleteJob, { id: "web" });
     await mesh.clock.advance(120_000);
     if (isDown) await mesh.kill("pi-a");
-    mesh.machine("stolen").database?.run("UPDATE jobs SET text = ?, signature = ?", old.text, old.signature);
     await mesh.kill("stolen");
-    await mesh.records.put("web", old);
-    mesh.mergeDocuments();
+    useOldCard();
     await mesh.boot("stolen");
+    await mesh.clock.advance(1_000);
+    await mesh.edits.put(...old);
+    mesh.mergeDocuments();
     await mesh.boot("new");
     await mesh.clock.advance(60_000);
     expect(mesh.started.filter(({ node }) => node === "new")).toEqual([]);
@@ -126,13 +129,32 @@ describe("a service in the mesh document", () => {
   it("keeps running when its record is removed, and ignores a forged one", async () => {
     const mesh = await JobMesh.start(["pi-a"]);
     await submit(mesh);
-    const signed = storedJob(mesh, "pi-a", "web");
-    await mesh.records.delete("web");
-    await mesh.records.put("other", { ...signed, text: signed.text.replaceAll('"web"', '"other"') });
+    const { edits } = mesh;
+    const edit = edits.all()[0] ?? expect.fail("No edit");
+    await edits.deleteAll();
+    await edits.put(
+      edits.altered(edit, { id: "other", name: "other", content: { ...edit.content, name: "other" } }),
+    );
     await mesh.clock.advance(60_000);
     expect(mesh.started).toHaveLength(1);
-    expect(mesh.records.get("web")).toMatchObject(signed);
-    expect(mesh.problems).toMatchObject([{ message: "Ignoring a job that failed verification" }]);
+    expect(edits.all()).toContainEqual(edit);
+  });
+
+  it("runs what was signed, whatever text another node offers with that signature", async () => {
+    const mesh = await JobMesh.start(ABC);
+    await mesh.submit({ name: "task", command: ["true"], schedule: { cron: "@yearly" } });
+    const { signed, ...job } = mesh.scheduler("pi-a").standingJobs()[0] ?? expect.fail("No job");
+    const forged = { ...job, revision: job.revision + 1, spec: { ...job.spec, command: ["false"] } };
+    const offer = mesh.send("pi-c", "pi-b", "jobs.offer", { ...signed, text: JSON.stringify(forged) });
+    await expect(offer).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
+    expect(mesh.scheduler("pi-b").standingJobs()).toMatchObject([{ spec: { command: ["true"] } }]);
+  });
+
+  it("gets no device files from the variables in which earlier releases kept them", async () => {
+    const mesh = await JobMesh.start(["pi-a"]);
+    const needs = { labels: "needs-upgrade-for-device-files" };
+    await mesh.submit({ ...SERVICE, command: ["true"], needs, env: { PICTL_DEVICE_FILES: "/dev/i2c-1" } });
+    expect((await mesh.job("web")).spec?.needs).toEqual(needs);
   });
 });
 
@@ -185,14 +207,17 @@ describe("a job fetched from another node for cancellation", () => {
     const { id, mesh } = await meshAnswering(forge);
     await expect(mesh.call(cancelJob, { id })).rejects.toMatchObject({ code });
     await expect(mesh.call(deleteJob, { id })).rejects.toMatchObject({ code });
-    expect(mesh.records.all()).toEqual([]);
+    expect(mesh.edits.all()).toEqual([]);
     expect(mesh.machine("pi-a").database).toBeUndefined();
   });
 
   it("cannot be resumed as a service", async () => {
     const mesh = await JobMesh.start(["pi-a"]);
     const { id } = await mesh.submit({ name: "task", command: ["true"] });
-    await mesh.records.put("task", asService(storedJob(mesh, "pi-a", id), "cancelled"));
+    const former = mesh
+      .node("pi-a")
+      .documents.mesh.collection({ name: "standing-jobs", schema: signedJobSchema });
+    await former.put("task", asService(storedJob(mesh, "pi-a", id), "cancelled"));
     await mesh.clock.advance(1_000);
     await expect(mesh.call(resumeJob, { id: "task" })).rejects.toMatchObject({ code: "NOT_FOUND" });
   });

@@ -1,11 +1,9 @@
 import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
 import { applyAll, restoreRequest, savedBy } from "@pi-controller/feature/testing";
-import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { expect, it, vi } from "vitest";
 import { jobsBackupPart } from "./backup-part.ts";
 import { MAX_SAVED_INPUT_BYTES } from "./contract/file-limits.ts";
 import { pauseJob } from "./contract/index.ts";
-import { manifest } from "./manifest.ts";
 import { JobMesh } from "./testing/job-mesh.ts";
 
 function partOf(mesh: JobMesh) {
@@ -15,7 +13,7 @@ function partOf(mesh: JobMesh) {
     () => mesh.peers[0]?.features.jobs.scheduler.standingJobs() ?? [],
     nodes,
     async () => inputs,
-    async () => new ZoneFollowers(mesh.peer(mesh.nodes[0]?.id ?? "").contextOf(manifest), "job"),
+    (name) => mesh.peers[0]?.features.jobs.scheduler.standing.isInMeshZone(name) ?? false,
   );
 }
 

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
-import type { ZoneFollowers } from "@pi-controller/feature/zone-followers";
 import { demand } from "@pi-controller/procedures";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -40,12 +39,16 @@ interface Supplies {
   readonly secrets: SecretValues | undefined;
 }
 
-/** Saves schedules and services. There is no `restore`, because a job needs the signature of a user who is logged in. */
+/**
+ * Saves schedules and services. There is no `restore`, because a job needs the signature of a user who is logged in.
+ *
+ * @param isInMeshZone see `StandingJobs.isInMeshZone`
+ */
 export function jobsBackupPart(
   standingJobs: () => readonly StandingJob[],
   nodes: Pick<KnownNodes, "nameOf">,
   loadInputs: () => Promise<Inputs>,
-  loadZones: () => Promise<Pick<ZoneFollowers, "isInStep">>,
+  isInMeshZone: (name: string) => boolean,
 ): BackupPart<SavedJob[]> {
   const all = (): SavedJob[] =>
     standingJobs().map(({ secrets, spec, state }) => {
@@ -76,10 +79,7 @@ export function jobsBackupPart(
     async save() {
       const saved = all();
       if (saved.length === 0) return undefined;
-      const zones = await loadZones();
-      const marked = saved.map((job) =>
-        zones.isInStep(job.spec.name, job.spec.schedule?.timeZone) ? { ...job, followsZone: true } : job,
-      );
+      const marked = saved.map((job) => (isInMeshZone(job.spec.name) ? { ...job, followsZone: true } : job));
       return withFiles(marked, await loadInputs());
     },
 

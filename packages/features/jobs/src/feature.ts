@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { Feature, FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import { withResources } from "@pi-controller/feature/resources";
 import type { ClusterAccess } from "@pi-controller/kube";
 import type { CallContext, JobRuns } from "@pi-controller/procedures";
 import { labelMatcher } from "@pi-controller/roster";
@@ -26,6 +27,7 @@ import type { Runner } from "./runner/runner.ts";
 import { SchedulerLoader } from "./scheduler-loader.ts";
 import type { SensorCommands } from "./sensors/sensor-commands.ts";
 import { jobRunsOf, serveScheduler } from "./serve.ts";
+import { type JobResources, jobResources } from "./standing/kind.ts";
 import { type ContainerTerminals, type TerminalPorts, terminalFeature } from "./terminal/feature.ts";
 
 export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
@@ -62,8 +64,10 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   const pins = new JobPins(ports.pins, runner);
   const directories = directoriesFeature(context);
   const oldCopy = oldCopyWatch(context);
+  const resources: JobResources = jobResources(context, () => loader);
   const loader: SchedulerLoader = new SchedulerLoader(context, {
     databasePath: join(directory, "jobs.db"),
+    resources,
     ports: () => ({
       apiUrl: context.apiUrl,
       attachments,
@@ -90,7 +94,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     directory,
   );
   const copies = inputCopies(
-    context,
+    { ...context, resources },
     attachments.inputs,
     () => loader.loaded?.standingJobs().flatMap(({ spec }) => spec.inputs) ?? [],
   );
@@ -102,7 +106,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   const inClusters = { ...context, clusters: ports.clusters };
   const pinSockets = { name: "job pins", start: async () => undefined, stop: () => pins.stop() };
 
-  return {
+  return withResources<Omit<JobsFeature, keyof Feature>>([resources], {
     procedures: [
       ...withClusterJobs(procedures, inClusters),
       ...attachments.procedures,
@@ -136,16 +140,9 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       if (loader.isInUse) await (await loader.load()).api.submissions.followTimeZone(timeZone, call);
     },
     backupParts: [backupPart(context, loader, attachments), ...directories.backupParts],
-    signedRecords: [
-      {
-        kind: "job",
-        list: async () => (loader.isInUse ? (await loader.load()).signedRecords(context.signatures) : []),
-      },
-    ],
-    conflicts: async () => (await loader.loaded?.conflicts(context.signatures)) ?? [],
     problems: jobProblemSource(context, loader),
     metrics: () => loader.loaded?.metrics() ?? collectJobMetrics(NO_JOBS),
-  };
+  });
 }
 
 /** A new runner removes the containers that a power cut has left, which must not wait for the next run. */
@@ -161,7 +158,7 @@ function containerSweep(
 }
 
 function backupPart(
-  context: Pick<FeatureContext, "documents" | "files" | "logger" | "nodes" | "timeZone">,
+  context: Pick<FeatureContext, "files" | "nodes">,
   loader: SchedulerLoader,
   { inputs }: JobAttachments,
 ): BackupPart {
@@ -170,9 +167,6 @@ function backupPart(
     const { SavedAttachments } = await import("./saved-attachments.ts");
     return new SavedAttachments({ files, inputs });
   };
-  const loadZones = async () => {
-    const { ZoneFollowers } = await import("@pi-controller/feature/zone-followers");
-    return new ZoneFollowers(context, "job");
-  };
-  return jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], nodes, load, loadZones);
+  const isInMeshZone = (name: string) => loader.loaded?.standing.isInMeshZone(name) ?? false;
+  return jobsBackupPart(() => loader.loaded?.standingJobs() ?? [], nodes, load, isInMeshZone);
 }

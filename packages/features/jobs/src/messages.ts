@@ -47,9 +47,9 @@ export const requests = peerMethods(
     "jobs.start": { input: signedJobSchema, output: statusSchema.nullable() },
     "jobs.status": { input: z.object({ job: jobIdSchema }), output: statusSchema },
     "jobs.signed-job": { input: z.object({ evidence: z.string().max(256) }), output: signedJobSchema },
-    /** The signed text of a schedule or service, or null if the node has another revision. */
+    /** The long program of a schedule or service, or null if the node does not have it. */
     "jobs.text": {
-      input: z.object({ job: jobIdSchema, digest: sha256Schema }),
+      input: z.object({ digest: sha256Schema }),
       output: signedJobSchema.shape.text.nullable(),
     },
     "jobs.claim": {

@@ -45,7 +45,7 @@ describe("a job for named nodes", () => {
     expect((await mesh.call(listJobs, {}, { at: "pi-c" })).items).toMatchObject([{ state: "succeeded" }]);
     expect(mesh.started).toMatchObject([{ node: "pi-b" }]);
     expect(mesh.machine("pi-c").database).toBeUndefined();
-    expect(mesh.records.all()).toEqual([]);
+    expect(mesh.edits.all()).toEqual([]);
   });
 
   it("does not wait for a node that is known to be down", async () => {

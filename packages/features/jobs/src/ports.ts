@@ -117,7 +117,7 @@ export interface DirectoriesPort {
   close(run: string): Promise<void>;
 }
 
-/** This node's copies of the long signed texts that the mesh document names, by digest. */
+/** This node's copies of the long programs that schedules and services name, by digest. */
 export interface TextsPort {
   /** @returns undefined if it is missing or unreadable. The caller checks it against the digest */
   read(digest: string): Promise<string | undefined>;

@@ -134,13 +134,13 @@ it("reports immediately, and only once, that a revocation suspended a nightly jo
 it("re-signs an active job on resume only if its signature is no longer valid", async () => {
   const mesh = await JobMesh.start(["pi-a"]);
   await mesh.submit({ name: id, command: ["true"], schedule: { cron: "@daily" } });
-  const first = mesh.records.get(id);
+  const [first] = mesh.edits.all();
   await mesh.call(resumeJob, { id });
-  expect(mesh.records.get(id)).toBe(first);
+  expect(mesh.edits.all()).toEqual([first]);
   mesh.users.endLogins("ada");
   await mesh.clock.advance(1_000);
   await mesh.call(resumeJob, { id });
-  expect(mesh.records.get(id)?.signature).not.toBe(first?.signature);
+  expect(mesh.edits.all()[0]?.signature).not.toBe(first?.signature);
 });
 
 describe.each([
@@ -162,7 +162,7 @@ describe.each([
     expect(mesh.events.filter(({ type }) => type === "jobs.job.suspended")).toMatchObject([
       { data: { reason } },
     ]);
-    const records = await mesh.scheduler("pi-a").signedRecords(mesh.node("pi-a").signatures);
+    const records = await mesh.signedRecords();
     expect(records).toMatchObject([{ problem, isInEffect: false }]);
   });
 
@@ -213,7 +213,7 @@ describe("a schedule with a role, whose token is gone without a revocation,", ()
 
   it("is listed for renewal", async () => {
     const mesh = await afterOneRun("true");
-    const records = await mesh.scheduler("pi-a").signedRecords(mesh.node("pi-a").signatures);
+    const records = await mesh.signedRecords();
     expect(records).toMatchObject([{ problem: "credential-unknown", isInEffect: false }]);
   });
 });

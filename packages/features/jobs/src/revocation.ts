@@ -1,4 +1,5 @@
 // No job outlives the theft of its user, or of the node on which it was signed: that node can sign for all who have logged in on it.
+import type { Requester } from "@pi-controller/procedures";
 import { SingleTimer } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import { REVOKED, ROLE_LAPSED, signerRemoved, signerStolen } from "./contract/views.ts";
@@ -36,6 +37,15 @@ export function demandTriggerable(context: Context, schedule: AcceptedJob): void
   const { id, untrustedAuthor } = schedule;
   demandNotStolen(context, schedule);
   if (untrustedAuthor !== undefined) throw needsTakeover(id, untrustedAuthor);
+}
+
+/** The other user who has written a job, if it is suspended or its role exceeds their rights. */
+export function untrustedAuthorOf(context: Context, job: AcceptedJob, caller: Requester): string | undefined {
+  const { role } = job.spec;
+  const { holdsRole } = context.evidence.recallIntent(job.signed.signature);
+  const wouldGain = suspensionOf(context, job) !== undefined || (role !== undefined && !holdsRole(role));
+  const author = job.untrustedAuthor ?? (wouldGain ? job.submittedBy : undefined);
+  return author === caller.userName ? undefined : author;
 }
 
 export function needsTakeover(id: string, author: string): MeshError {

@@ -7,11 +7,12 @@ import { openJobDatabase } from "./history/database.ts";
 import { findDamagedCopy, hasHistory, recoverHistory } from "./history/recovery.ts";
 import type { SchedulerContext } from "./ports.ts";
 import type { Scheduler, SchedulerPorts } from "./scheduler.ts";
-import { standingJobsCollection } from "./standing-collection.ts";
+import type { JobResources } from "./standing/kind.ts";
 
 export interface SchedulerLoaderOptions {
   readonly databasePath: string;
-  readonly ports: () => Omit<SchedulerPorts, "database" | "historyLostAtMs">;
+  readonly resources: JobResources;
+  readonly ports: () => Omit<SchedulerPorts, "database" | "historyLostAtMs" | "resources">;
 }
 
 /** Loads and starts the scheduler when it is first needed, so that a mesh without jobs pays almost nothing for them. */
@@ -54,17 +55,16 @@ export class SchedulerLoader implements Service {
 
   /** Whether this node has ever had a job, or the mesh has a schedule or service. */
   get isInUse(): boolean {
-    return this.hasJobs || this.#context.documents.mesh.collection(standingJobsCollection).all().length > 0;
+    return this.hasJobs || this.#options.resources.log.ids().length > 0;
   }
 
   async start(): Promise<void> {
-    const { documents, logger } = this.#context;
-    const records = documents.mesh.collection(standingJobsCollection);
+    const { logger } = this.#context;
     // A job database that cannot be used must not keep the peer, and its pins, from starting.
     const load = (): Promise<unknown> =>
       this.load().catch((error: unknown) => logger.error({ error }, "Could not start the job scheduler"));
     this.#isRunning = true;
-    this.#subscriptions.add(records.observe(() => void load()));
+    this.#subscriptions.add(this.#options.resources.observe(() => this.isInUse && void load()));
     if (this.isInUse) await load();
   }
 
@@ -97,7 +97,8 @@ export class SchedulerLoader implements Service {
     const historyLostAtMs = await recoverHistory(this.#context, this.#options.databasePath);
     if (historyLostAtMs !== undefined) await this.checkDamagedCopy();
     const database = { exists: () => this.hasJobs, open: () => this.#open() };
-    const scheduler = new Scheduler(this.#context, { ...this.#options.ports(), database, historyLostAtMs });
+    const { ports, resources } = this.#options;
+    const scheduler = new Scheduler(this.#context, { ...ports(), database, historyLostAtMs, resources });
     try {
       await scheduler.start();
     } catch (error) {

@@ -1,5 +1,3 @@
-import type { SignedRecord, UserSignatures } from "@pi-controller/feature";
-import type { Conflict } from "@pi-controller/feature/conflicts";
 import type { MetricFamily } from "@pi-controller/feature/metrics";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { IncomingRequest } from "@pi-controller/mesh";
@@ -25,10 +23,10 @@ import { Journal } from "./history/journal.ts";
 import { makeDurable } from "./history/make-durable.ts";
 import { Retention } from "./history/retention.ts";
 import { type DatabaseSource, Sql } from "./history/sql.ts";
-import { LostJobs } from "./lost-jobs.ts";
 import { Members } from "./members.ts";
 import type { Method, Status } from "./messages.ts";
 import { collectJobMetrics } from "./metrics.ts";
+import { importStoredJobs } from "./migrations/standing-jobs.ts";
 import { type AcceptedJob, isStanding } from "./model/definition.ts";
 import { parseNote } from "./model/progress.ts";
 import type { OldCopyWatch } from "./old-copy.ts";
@@ -48,8 +46,8 @@ import type { Runner } from "./runner/runner.ts";
 import { type Handlers, SchedulerRpc } from "./scheduler-rpc.ts";
 import type { StandingSecrets } from "./secrets/messages.ts";
 import { SensorCommands } from "./sensors/sensor-commands.ts";
-import { SignedJobs } from "./signed-jobs.ts";
-import { StandingJobs } from "./standing-jobs.ts";
+import type { JobResources } from "./standing/kind.ts";
+import { StandingJobs } from "./standing/standing-jobs.ts";
 
 export interface SchedulerPorts {
   readonly database: DatabaseSource;
@@ -57,10 +55,11 @@ export interface SchedulerPorts {
   readonly historyLostAtMs?: number | undefined;
   readonly oldCopy: Pick<OldCopyWatch, "forgottenUntilMs">;
   readonly locks: LocksPort;
+  readonly resources: JobResources;
   readonly runner: Runner;
   /** Without it, jobs cannot have secrets or input files. */
   readonly attachments?: AttachmentsPort | undefined;
-  /** Without it, long schedules and services are published whole. */
+  /** Without it, long programs are kept only in the job database. */
   readonly texts?: TextsPort | undefined;
   readonly pins?: PinsPort | undefined;
   /** Without it, jobs keep no files between their runs. */
@@ -76,15 +75,15 @@ export class Scheduler implements Service {
   readonly api: JobsApi;
   readonly roles: JobRoles;
   readonly sensorCommands: SensorCommands;
+  readonly standing: StandingJobs;
   readonly #context: SchedulerContext & SchedulerPorts;
+  readonly #sql: Sql;
   readonly #store: JobStore;
   readonly #peers: SchedulerRpc;
   readonly #journal: Journal;
   readonly #retention: Retention;
   readonly #executor: Executor;
   readonly #custodian: Custodian;
-  readonly #standing: StandingJobs;
-  readonly #lostJobs: LostJobs;
   readonly #revocations: RevocationWatch;
   readonly #subscriptions = new Subscriptions();
   readonly #stopping = new AbortController();
@@ -100,19 +99,16 @@ export class Scheduler implements Service {
     const base = { ...this.#context, homes, members, peers, replaced, sql, store };
     const retention = new Retention(base);
     const journal = new Journal({ ...base, retention });
-    this.#lostJobs = new LostJobs(context);
-    const admission = new Admission({
-      ...base,
-      lostJobs: this.#lostJobs,
-      onAccepted: (job, duties) => this.#attend(job, duties),
-    });
-    const parts = { ...base, admission, capacity: new CapacityTracker(base), journal, retention };
+    const admission = new Admission({ ...base, onAccepted: (job, duties) => this.#attend(job, duties) });
+    const standing = new StandingJobs({ ...base, admission });
+    const parts = { ...base, admission, capacity: new CapacityTracker(base), journal, retention, standing };
+    this.standing = standing;
+    this.#sql = sql;
     this.#store = store;
     this.#peers = peers;
     this.#journal = journal;
     this.#retention = retention;
-    this.#standing = new StandingJobs(parts);
-    const startupCheck = new StartupCheck({ ...parts, standing: this.#standing });
+    const startupCheck = new StartupCheck(parts);
     const overlap = new OverlapGuard(parts);
     this.#executor = new Executor({
       ...parts,
@@ -122,13 +118,12 @@ export class Scheduler implements Service {
     });
     this.#custodian = new Custodian(parts);
     this.#revocations = new RevocationWatch(parts);
-    this.roles = new JobRoles({ ...base, lockHolder: (name) => this.lockHolder(name) });
-    this.sensorCommands = new SensorCommands({ ...base, standing: this.#standing });
+    this.roles = new JobRoles({ ...parts, lockHolder: (name) => this.lockHolder(name) });
+    this.sensorCommands = new SensorCommands(parts);
     const handlers = this.#handlers(admission, overlap);
 
     const submissions = new Submissions({
       ...parts,
-      standing: this.#standing,
       custodian: this.#custodian,
       stopping: this.#stopping.signal,
     });
@@ -146,16 +141,17 @@ export class Scheduler implements Service {
   }
 
   async start(): Promise<void> {
-    const { database, historyLostAtMs, membership } = this.#context;
+    const { database, historyLostAtMs, membership, resources } = this.#context;
     const wakeAll = (): void => {
       this.#executor.wakeAll();
       this.#custodian.wakeAll();
     };
     if (historyLostAtMs !== undefined) await removeOrphans({ ...this.#context, store: this.#store });
+    importStoredJobs(this.#sql, resources.log);
     this.#subscriptions.add(membership.observe(wakeAll));
     this.#executor.start();
     this.#custodian.start();
-    this.#standing.start();
+    this.standing.start();
     if (this.standingJobs().length > 0) this.#revocations.ensure();
     if (database.exists()) this.#retention.pruneSoon();
   }
@@ -166,7 +162,7 @@ export class Scheduler implements Service {
     this.#subscriptions.end();
     this.api.followers.stop();
     this.#revocations.stop();
-    await Promise.all([this.#standing.stop(), this.#custodian.stop(), this.#executor.stop()]);
+    await Promise.all([this.standing.stop(), this.#custodian.stop(), this.#executor.stop()]);
     this.#journal.stop();
     await this.#retention.stop();
   }
@@ -187,20 +183,11 @@ export class Scheduler implements Service {
     );
   }
 
-  /** See `SignedRecordSource.list`. */
-  signedRecords(signatures: UserSignatures): Promise<SignedRecord[]> {
-    return this.#signedJobs(signatures).list();
-  }
-
-  conflicts(signatures: UserSignatures): Promise<Conflict[]> {
-    return this.#signedJobs(signatures).conflicts();
-  }
-
   /** Whether a job that may still run, or be restored, names this hash, as an input file or as the digest of its secrets. */
   needs(sha256: string): boolean {
     const jobs = [
       ...this.standingJobs(),
-      ...this.#lostJobs.open(),
+      ...this.standing.revisionsInUse(),
       ...this.#store.jobsWithDuty("execution"),
       ...this.#store.jobsWithDuty("custody"),
     ];
@@ -232,11 +219,6 @@ export class Scheduler implements Service {
       standingJobs: this.standingJobs(),
       unplacedJobs: this.#custodian.unplacedJobs,
     });
-  }
-
-  #signedJobs(signatures: UserSignatures): SignedJobs {
-    const parts = { lostJobs: this.#lostJobs, standing: this.#standing, store: this.#store };
-    return new SignedJobs({ ...this.#context, ...parts, signatures, submissions: this.api.submissions });
   }
 
   #attend(job: AcceptedJob, duties: readonly Duty[]): void {
@@ -273,8 +255,7 @@ export class Scheduler implements Service {
         const job = await admission.verify(signed);
         const isForHere =
           job.state !== "active" || job.targets.includes(self) || job.custodians.includes(self);
-        if (isStanding(job) || !isForHere)
-          throw new MeshError("PERMISSION_DENIED", "The job is not assigned to this node");
+        if (!isForHere) throw new MeshError("PERMISSION_DENIED", "The job is not assigned to this node");
         admission.accept(job);
         return confirm(job);
       },
@@ -288,7 +269,7 @@ export class Scheduler implements Service {
         witnessed: this.#store.witnessed(job, from),
       }),
       "jobs.signed-job": ({ evidence }, from) => this.roles.signedJobFor(evidence, from),
-      "jobs.text": ({ digest, job }) => this.#standing.storedText(job, digest) ?? null,
+      "jobs.text": ({ digest }) => this.standing.programs.textOf(digest) ?? null,
       "jobs.claim": (request, from) => overlap.answer(request, from),
       "jobs.report": (report, from) => {
         this.#custodian.receive(report, from);

@@ -148,7 +148,7 @@ describe.each(["all", "anywhere"] as const)("a schedule placed on %s", (kind) =>
     await mesh.call(deleteJob, { id });
     await mesh.clock.advance(20 * MINUTE_MS);
     expect(startTimes(mesh)).toEqual(["01-01T00:25", "01-01T00:30"]);
-    expect(mesh.records.get(id)?.text).not.toContain("sleep");
+    expect(mesh.edits.all()).toMatchObject([{ content: null }]);
     expect(mesh.problems).toEqual([]);
   });
 });

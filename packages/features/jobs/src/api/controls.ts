@@ -7,18 +7,20 @@ import type { JobStore } from "../history/job-store.ts";
 import { signalAtNode } from "../messages.ts";
 import { type AcceptedJob, isStanding, summaryOf } from "../model/definition.ts";
 import type { SchedulerContext } from "../ports.ts";
-import { demandTriggerable, needsTakeover, suspensionOf } from "../revocation.ts";
+import { demandTriggerable, needsTakeover, untrustedAuthorOf } from "../revocation.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
+import type { StandingJobs } from "../standing/standing-jobs.ts";
 import { type GatherComponents, gather, type KnownJob, viewOf } from "./accounts.ts";
 import type { LocalHistory } from "./local-history.ts";
 import type { Queries } from "./queries.ts";
 import type { Submissions } from "./submissions.ts";
 
 export interface ControlComponents extends GatherComponents, Pick<SchedulerContext, "evidence"> {
-  readonly admission: Pick<Admission, "authenticate" | "isSignatureValid">;
+  readonly admission: Pick<Admission, "authenticate">;
   readonly history: Pick<LocalHistory, "latestRuns">;
   readonly peers: Pick<SchedulerRpc, "ask">;
   readonly queries: Pick<Queries, "find">;
+  readonly standing: Pick<StandingJobs, "isSignatureValid" | "refresh">;
   readonly store: JobStore;
   readonly submissions: Submissions;
 }
@@ -69,13 +71,15 @@ export class JobControls {
 
   pause(id: string, call: CallContext): Promise<Job> {
     // The pause is signed by the caller, which must not hide whose commands these are.
-    return this.#setState(id, "paused", call, (job) => this.#untrustedAuthorOf(job, call));
+    return this.#setState(id, "paused", call, (job) =>
+      untrustedAuthorOf(this.#components, job, call.requester),
+    );
   }
 
   /** @throws MeshError FAILED_PRECONDITION if the job would gain rights from the caller, who has not asked for that */
   resume({ id, takeOver }: { id: string; takeOver?: boolean | undefined }, call: CallContext): Promise<Job> {
     return this.#setState(id, "active", call, (job) => {
-      const author = this.#untrustedAuthorOf(job, call);
+      const author = untrustedAuthorOf(this.#components, job, call.requester);
       if (author === undefined || takeOver === true) return undefined;
       throw needsTakeover(id, author);
     });
@@ -88,24 +92,14 @@ export class JobControls {
     call: CallContext,
     authorToNote: (job: AcceptedJob) => string | undefined,
   ): Promise<Job> {
-    const { admission, submissions } = this.#components;
-    const seen = this.#standing(id);
-    call.tell?.({ target: id });
-    if (seen.state === state && (await admission.isSignatureValid(seen))) return this.localView(seen);
+    const { standing, submissions } = this.#components;
+    await standing.refresh(id);
     const job = this.#standing(id);
+    call.tell?.({ target: id });
+    if (job.state === state && (await standing.isSignatureValid(job))) return this.localView(job);
     return this.localView(
       await submissions.revise({ ...job, untrustedAuthor: authorToNote(job) }, state, call),
     );
-  }
-
-  /** The other user who has written a job, if it is suspended or its role exceeds their rights. */
-  #untrustedAuthorOf(job: AcceptedJob, { requester }: CallContext): string | undefined {
-    const { role } = job.spec;
-    const { holdsRole } = this.#components.evidence.recallIntent(job.signed.signature);
-    const wouldGain =
-      suspensionOf(this.#components, job) !== undefined || (role !== undefined && !holdsRole(role));
-    const author = job.untrustedAuthor ?? (wouldGain ? job.submittedBy : undefined);
-    return author === requester.userName ? undefined : author;
   }
 
   async trigger(id: string, call: CallContext): Promise<Job> {
@@ -125,7 +119,7 @@ export class JobControls {
   /** Only this node's verified copy is ever signed again in a way that lets it run. */
   #standing(id: string): AcceptedJob {
     const job = this.#components.store.job(id);
-    if (job === undefined || job.state === "deleted" || (isStanding(job) && job.state === "cancelled"))
+    if (job === undefined || job.state === "deleted")
       throw new MeshError("NOT_FOUND", `Schedule or service ${id} not found`);
     if (!isStanding(job))
       throw new MeshError("FAILED_PRECONDITION", "This is a one-off job, not a schedule or service");

@@ -49,7 +49,7 @@ export function jobProcedures(load: () => Promise<JobsApi>, hasJobs: () => boole
     withDryRun(
       implement(submitJob, async (request, call) => {
         const { controls, submissions } = await load();
-        const job = await submissions.submitRequest(request, call);
+        const job = await submissions.submit(request, call);
         call.tell?.({ revision: submissions.revisionOf(job.id) });
         return controls.localView(job);
       }),

@@ -1,6 +1,5 @@
-import { type Lineage, newWriter, nextLineage } from "@pi-controller/feature/lineage";
 import { signRecord } from "@pi-controller/feature/signing";
-import { ZoneFollowers } from "@pi-controller/feature/zone-followers";
+import { followsAfterSave } from "@pi-controller/feature/zone-followers";
 import { type CallContext, demand, endDryRun, requireRevision } from "@pi-controller/procedures";
 import { abortable } from "@pi-controller/runtime";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
@@ -9,6 +8,7 @@ import type { Admission } from "../admission.ts";
 import type { SecretsBinding, SecretValues } from "../contract/attachments.ts";
 import { MAX_STANDING_JOBS } from "../contract/index.ts";
 import { RUN_JOBS, type submitJob } from "../contract/jobs.ts";
+import type { StandingJob } from "../contract/resource.ts";
 import {
   type JobRequest,
   type JobSpec,
@@ -26,7 +26,6 @@ import { checkSpec, nameOf } from "../model/check-spec.ts";
 import {
   type AcceptedJob,
   digestOf,
-  editOf,
   grantDigestOf,
   isStanding,
   type JobDefinition,
@@ -41,7 +40,8 @@ import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
 import { requireRole } from "../roles/require-role.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { Audience } from "../secrets/messages.ts";
-import type { StandingJobs } from "../standing-jobs.ts";
+import { standingJobOf } from "../standing/conversion.ts";
+import type { StandingJobs } from "../standing/standing-jobs.ts";
 
 /** Unfinished one-off jobs in one node's custody. */
 export const MAX_OPEN_JOBS = 1_000;
@@ -53,20 +53,16 @@ const DELIVER_WITHIN_MS = 30_000;
 const MIN_SIGNED_MS = 10_000;
 
 type Origin = Pick<CallContext, "correlationId" | "requester">;
-type Request = z.output<typeof submitJob.input> & JobSpec;
 
 export interface SubmissionComponents
   extends DelegationComponents,
-    Pick<
-      SchedulerContext,
-      "caughtUp" | "clock" | "documents" | "logger" | "newId" | "now" | "random" | "timeZone"
-    > {
+    Pick<SchedulerContext, "caughtUp" | "clock" | "logger" | "newId" | "now" | "timeZone"> {
   readonly admission: Admission;
   readonly attachments?: AttachmentsPort | undefined;
   readonly journal: Pick<Journal, "emit">;
   readonly members: Members;
   readonly peers: Pick<SchedulerRpc, "tryAsk">;
-  readonly standing: Pick<StandingJobs, "publish" | "refresh">;
+  readonly standing: StandingJobs;
   readonly store: JobStore;
   readonly custodian: Pick<Custodian, "direct" | "jobs">;
   /** Aborts when the peer stops. */
@@ -76,20 +72,14 @@ export interface SubmissionComponents
 /** Turns users' requests into signed jobs and revisions. */
 export class Submissions {
   readonly #components: SubmissionComponents;
-  readonly #zones: ZoneFollowers;
-  /** This process's id in lineages. */
-  #writer: string | undefined;
 
   constructor(components: SubmissionComponents) {
     this.#components = components;
-    this.#zones = new ZoneFollowers(components, "job");
   }
 
   /** @throws MeshError INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED; as `CallContext.signIntent` */
-  async submit(
-    { direct = false, paused = false, secrets: values = {}, ...spec }: Request,
-    call: CallContext,
-  ): Promise<AcceptedJob> {
+  async submit(request: z.output<typeof submitJob.input>, call: CallContext): Promise<AcceptedJob> {
+    const { direct = false, paused = false, secrets: values = {}, ...spec } = this.withTimeZone(request);
     checkSpec(spec, Object.keys(values), this.#components.now());
     requireRole(this.#components, spec);
     if (paused && jobKindOf(spec) === "once")
@@ -102,23 +92,23 @@ export class Submissions {
       state: paused ? "paused" : "active",
       ...(spec.name !== undefined && jobKindOf(spec) === "once" && { isNamed: true }),
     };
-    this.#requireRevision(job, call);
-    if (call.isDryRun === true) await this.#signFirst(job, call);
-    endDryRun(call);
-    if (spec.inputs.length > 0)
-      await this.#attachments().inputs.fetch(spec.inputs, new AbortController().signal);
+    requireRevision(this.revisionOf(job.id), `The job ${job.id}`, call);
+    const launch = (definition: JobDefinition): Promise<AcceptedJob> =>
+      isStanding(definition)
+        ? this.#save(definition, this.#followsZone(request), call)
+        : this.#launch(definition, call);
+    if (call.isDryRun === true) return launch(job);
+    await this.#fetchInputs(spec);
     const secrets = Object.keys(values).length === 0 ? undefined : await this.#distribute(job, values, call);
     // Secrets and a role go to the holder of the lock. A node that declines a job in its name must not keep them.
     const needsLock = secrets !== undefined || spec.role !== undefined;
     const placed = isDirect && !needsLock ? await this.#launchDirectly(job, call) : undefined;
-    return placed ?? this.#launch({ ...job, ...(secrets && { secrets }) }, call);
+    return placed ?? launch({ ...job, ...(secrets && { secrets }) });
   }
 
   /** For entity tags. It is `none` unless the job is a schedule or service. */
   revisionOf(id: string): string {
-    const job = this.#components.store.job(id);
-    const exists = job !== undefined && isStanding(job) && job.state !== "deleted";
-    return exists ? digestOf(job.signed.text).slice(0, 16) : "none";
+    return this.#components.standing.revisionOf(id);
   }
 
   /** Gives a schedule without a time zone that of the schedule that it replaces, or else the mesh's. */
@@ -126,37 +116,30 @@ export class Submissions {
     return jobWithTimeZone(request, this.#storedZoneOf(request) ?? this.#components.timeZone());
   }
 
-  /** Like `submit`, for a request whose schedule may name no time zone. */
-  async submitRequest(request: z.output<typeof submitJob.input>, call: CallContext): Promise<AcceptedJob> {
-    const before = this.#storedZoneOf(request);
-    const job = await this.submit(this.withTimeZone(request), call);
-    if (request.schedule !== undefined)
-      await this.#zones.record(job.id, { named: request.schedule.timeZone, before });
-    return job;
+  /**
+   * Signs the schedules that follow the mesh's zone again, with the new zone. Only the caller's own, since another user's would gain
+   * the caller's rights. It never rejects, because the mesh's zone has already been changed.
+   */
+  async followTimeZone(timeZone: string, call: CallContext): Promise<void> {
+    const { logger, standing, store } = this.#components;
+    for (const job of store.standingJobs()) {
+      const isOwn = job.submittedBy === call.requester.userName;
+      if (!isOwn || job.spec.schedule?.timeZone === timeZone || !standing.followsZone(job.id)) continue;
+      try {
+        // A new signature would start a suspended job.
+        if (await standing.isSignatureValid(job))
+          this.#announce(await standing.revise({ ...job, spec: jobInTimeZone(job.spec, timeZone) }, call));
+      } catch (error) {
+        logger.warn({ error, job: job.id }, "Could not save a schedule's time zone");
+      }
+    }
   }
 
-  /** Signs the caller's schedules that follow the mesh's zone again, with the new zone. */
-  followTimeZone(timeZone: string, call: CallContext): Promise<void> {
-    const own = this.#components.store
-      .standingJobs()
-      .filter(({ submittedBy }) => submittedBy === call.requester.userName);
-    const schedules = own.map((job) => ({
-      name: job.id,
-      timeZone: job.spec.schedule?.timeZone,
-      move: () => this.#moveToZone(job, timeZone, call),
-    }));
-    return this.#zones.move(schedules, timeZone);
-  }
-
-  async #moveToZone(job: AcceptedJob, timeZone: string, call: CallContext): Promise<void> {
-    const { admission, store } = this.#components;
-    demand(call.requester, RUN_JOBS);
-    // A new signature would start a suspended job, or undo a change that was made meanwhile.
-    if (!(await admission.isSignatureValid(job)) || store.job(job.id)?.revision !== job.revision)
-      throw new MeshError("FAILED_PRECONDITION", "The job is suspended, or has just been changed");
-    const { signed: _signed, spec, ...header } = job;
-    const moved = { ...header, ...this.#stamp(job.id, call), spec: jobInTimeZone(spec, timeZone) };
-    await this.#dispatch(await this.#sign(moved, call));
+  #followsZone(request: JobRequest): boolean {
+    const { standing, timeZone } = this.#components;
+    const { name = "", schedule } = request;
+    const zones = { named: schedule?.timeZone, before: this.#storedZoneOf(request) };
+    return followsAfterSave({ ...zones, wasFollowing: standing.followsZone(name) }, timeZone() ?? "UTC");
   }
 
   #storedZoneOf({ name }: JobRequest): string | undefined {
@@ -212,19 +195,39 @@ export class Submissions {
    * @param job verified by this node unless it is being deleted, because the user's signature will vouch for all of it
    */
   async revise(job: AcceptedJob, state: JobDefinition["state"], call: CallContext): Promise<AcceptedJob> {
-    const { admission, journal, standing, store } = this.#components;
-    const { signed: _signed, ...before } = job;
-    const change = isStanding(job) ? this.#stamp(job.id, call) : { revision: job.revision + 1 };
-    const definition = { ...(state === "deleted" ? withoutContents(before) : before), ...change, state };
-    const revised = await this.#sign(definition, call);
-    endDryRun(call);
-    if (isStanding(revised)) await standing.publish(revised);
-    else admission.accept(revised, ["custody"]);
-    const data = { job: job.id, name: job.spec.name, by: call.requester.userName };
-    journal.emit(revised, "jobs.job.changed", { ...data, change: state === "active" ? "resumed" : state });
-    await store.synced(job.id);
-    if (state === "deleted") await this.#zones.forget(job.id);
+    const { admission, standing } = this.#components;
+    const revised = isStanding(job)
+      ? await standing.revise({ ...job, state }, call)
+      : admission.accept(await this.#signEnd(job, state, call), ["custody"]);
+    await this.#finishChange(revised, state === "active" ? "resumed" : state, call);
     return revised;
+  }
+
+  /** Saves an earlier revision of a schedule or service, or deletes it; see `Behaviour.saveAgain`. */
+  async restore(name: string, earlier: StandingJob | undefined, call: CallContext): Promise<void> {
+    const { standing } = this.#components;
+    if (earlier !== undefined) await this.#fetchInputs(standing.programs.filled(earlier).spec);
+    await this.#finishChange(
+      await standing.save(name, earlier, call),
+      earlier ? "restored" : "deleted",
+      call,
+    );
+  }
+
+  async #signEnd(job: AcceptedJob, state: JobDefinition["state"], call: CallContext): Promise<AcceptedJob> {
+    const { signed: _signed, ...before } = job;
+    const kept = state === "deleted" ? withoutContents(before) : before;
+    const ended = await this.#sign({ ...kept, revision: job.revision + 1, state }, call);
+    endDryRun(call);
+    return ended;
+  }
+
+  async #finishChange(job: AcceptedJob, change: string, call: CallContext): Promise<void> {
+    const { journal, store } = this.#components;
+    const { correlationId } = isStanding(job) ? call : job;
+    const data = { job: job.id, name: job.spec.name, by: call.requester.userName, change };
+    journal.emit({ ...job, correlationId }, "jobs.job.changed", data);
+    await store.synced(job.id);
   }
 
   /** The nodes that a job would be sent to. @throws MeshError NOT_FOUND for a node that is not a member */
@@ -258,22 +261,20 @@ export class Submissions {
 
   /** @param copyOf the schedule that is triggered. The copy shares its custodians, so that they know of all its runs */
   #define(given: JobSpec, call: Origin, copyOf?: string): JobDefinition {
-    const { members, newId, nodes } = this.#components;
+    const { members, newId, nodes, now } = this.#components;
     const spec = { ...given, name: nameOf(given) };
     const targets = this.targetsOf(spec);
     this.requireRoomFor(spec);
-    if (jobKindOf(spec) !== "once") {
-      const stamp = this.#stamp(spec.name, call);
-      return {
-        id: spec.name,
-        state: "active",
-        spec,
-        targets: [],
-        custodians: [],
-        expiresAtMs: null,
-        ...stamp,
-      };
-    }
+    const common = {
+      revision: 1,
+      state: "active",
+      spec,
+      submittedBy: call.requester.userName,
+      submittedAtMs: Math.floor(now()),
+      correlationId: call.correlationId,
+    } as const;
+    if (jobKindOf(spec) !== "once")
+      return { ...common, id: spec.name, targets: [], custodians: [], expiresAtMs: null };
     const isAnywhere = runsAnywhere({ spec });
     if (!isAnywhere && targets.length === 0) {
       throw new MeshError(
@@ -284,45 +285,23 @@ export class Submissions {
     const id = newId();
     const others = isAnywhere ? members.inOrderFor(copyOf ?? id).filter((node) => node !== nodes.self) : [];
     const custodians = [nodes.self, ...others].slice(0, MAX_CUSTODIANS);
-    const stamp = { ...this.#stamp(id, call), revision: 1 };
     const withinMs = isAnywhere ? moveWithinMs(spec) : (spec.startWithinMs ?? DELIVER_WITHIN_MS);
-    return {
-      id,
-      state: "active",
-      spec,
-      targets,
-      custodians,
-      expiresAtMs: stamp.submittedAtMs + withinMs,
-      ...stamp,
-    };
+    return { ...common, id, targets, custodians, expiresAtMs: common.submittedAtMs + withinMs };
   }
 
-  /** The time serves as revision, so that the later of two concurrent changes wins. */
-  #stamp(
-    id: string,
-    call: Origin,
-  ): Pick<JobDefinition, "correlationId" | "revision" | "submittedAtMs" | "submittedBy"> {
-    const { now, store } = this.#components;
-    const submittedAtMs = Math.floor(now());
-    const revision = Math.max(submittedAtMs, (store.job(id)?.revision ?? 0) + 1);
-    return {
-      revision,
-      submittedAtMs,
-      submittedBy: call.requester.userName,
-      correlationId: call.correlationId,
-    };
+  async #save(definition: JobDefinition, followsZone: boolean, call: CallContext): Promise<AcceptedJob> {
+    const { standing, store } = this.#components;
+    const job = await standing.save(definition.id, { ...standingJobOf(definition), followsZone }, call);
+    this.#announce(job, call.tell);
+    await store.synced(job.id);
+    return job;
   }
 
   async #launch(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
     const job = await this.#signFirst(definition, call);
-    // Another save may have arrived while the secrets were being sent.
-    this.#requireRevision(job, call);
+    endDryRun(call);
     call.beginChange?.();
     return this.#dispatch(job, call.tell);
-  }
-
-  #requireRevision({ id }: JobDefinition, call: CallContext): void {
-    requireRevision(this.revisionOf(id), `The job ${id}`, call);
   }
 
   /** @returns undefined if no node can start the job now */
@@ -337,7 +316,7 @@ export class Submissions {
     return job;
   }
 
-  #announce(job: AcceptedJob, tell: CallContext["tell"]): void {
+  #announce(job: AcceptedJob, tell?: CallContext["tell"]): void {
     tell?.({ target: job.id });
     this.#components.journal.emit(job, "jobs.job.submitted", {
       job: job.id,
@@ -347,9 +326,8 @@ export class Submissions {
   }
 
   async #dispatch(job: AcceptedJob, tell?: CallContext["tell"]): Promise<AcceptedJob> {
-    const { admission, nodes, peers, standing } = this.#components;
-    if (isStanding(job)) await standing.publish(job);
-    else admission.accept(job);
+    const { admission, nodes, peers } = this.#components;
+    admission.accept(job);
     this.#announce(job, tell);
     await makeDurable(this.#components, job);
     const others = job.custodians.filter((node) => node !== nodes.self);
@@ -360,8 +338,7 @@ export class Submissions {
   /** A signature cannot outlast the login that made it, so the expiry is halved until it fits, down to the start deadline. */
   async #signFirst(definition: JobDefinition, call: CallContext): Promise<AcceptedJob> {
     const { expiresAtMs, spec, submittedAtMs } = definition;
-    if (expiresAtMs === null) return this.#sign(definition, call);
-    const withinMs = expiresAtMs - submittedAtMs;
+    const withinMs = (expiresAtMs ?? submittedAtMs) - submittedAtMs;
     try {
       return await this.#sign(definition, call, Math.max(withinMs, MIN_SIGNED_MS));
     } catch (error) {
@@ -377,18 +354,14 @@ export class Submissions {
   async #sign(definition: JobDefinition, call: CallContext, validForMs?: number): Promise<AcceptedJob> {
     const text = JSON.stringify(definition);
     const digest = digestOf(text);
-    const lineage = isStanding(definition) && { lineage: this.#lineageOf(definition) };
     const signature = await (validForMs === undefined
       ? signRecord(call, digest)
       : call.signIntent(digest, validForMs));
-    return this.#components.admission.verify({ text, signature, ...lineage });
+    return this.#components.admission.verify({ text, signature });
   }
 
-  #lineageOf({ id, revision }: JobDefinition): Lineage {
-    const { random, store } = this.#components;
-    const stored = store.job(id);
-    this.#writer ??= newWriter(random);
-    return nextLineage(stored && editOf(stored), this.#writer, revision);
+  async #fetchInputs({ inputs }: Pick<JobSpec, "inputs">): Promise<void> {
+    if (inputs.length > 0) await this.#attachments().inputs.fetch(inputs, new AbortController().signal);
   }
 
   #distribute(job: JobDefinition, values: SecretValues, call: CallContext): Promise<SecretsBinding> {
@@ -419,7 +392,7 @@ export function audienceOf(job: JobDefinition): Audience {
 
 /** A deleted job is remembered, but its program and environment are not. */
 function withoutContents({ secrets: _secrets, ...job }: JobDefinition): JobDefinition {
-  return withoutProgram(job);
+  return { ...job, spec: withoutProgram(job.spec) };
 }
 
 function requireRoom(count: number, maximum: number, what: string): void {

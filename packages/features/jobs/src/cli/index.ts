@@ -76,7 +76,7 @@ export const cli: FeatureCli = {
     // The peer resolves names itself, so this only serves completion.
     job: { sample: "nightly-backup", list: async (client) => (await client.call(listJobs, {})).items },
   },
-  references: { "jobs id": "job" },
+  references: { "jobs id": "job", "jobs.history name": "job", "jobs.undo name": "job" },
   commands: [
     command(listJobs, {
       rows: ({ items }) => items,

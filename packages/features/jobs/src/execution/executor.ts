@@ -19,6 +19,7 @@ import { mismatches } from "../model/placement.ts";
 import { type Progress, parseNote, unfinishedAttempt } from "../model/progress.ts";
 import { runIdOf, shortened } from "../model/runs.ts";
 import type { Lease, LocksPort, SchedulerContext } from "../ports.ts";
+import type { StandingJobs } from "../standing/standing-jobs.ts";
 import { acquireJobLock, JobLock, type JobLockComponents } from "./job-lock.ts";
 import { JobWorker, type JobWorkerComponents } from "./job-worker.ts";
 
@@ -29,6 +30,7 @@ export interface ExecutorComponents
   readonly admission: Admission;
   readonly locks: LocksPort;
   readonly retention: Pick<Retention, "pruneNow">;
+  readonly standing: Pick<StandingJobs, "receive">;
   /** Called when an "anywhere" job has left this node. */
   readonly onRoom: () => void;
 }
@@ -111,7 +113,9 @@ export class Executor {
 
   /** Takes an "anywhere" job if it fits here and its lock is free. Repeating an offer is harmless. */
   async offer(signed: SignedJob): Promise<OfferAnswer> {
-    const job = await this.#components.admission.verify(signed);
+    const { admission, standing } = this.#components;
+    const offered = parseJob(signed);
+    const job = await (isStanding(offered) ? standing.receive(offered) : admission.verify(signed));
     const claim = this.#claims.get(job.id) ?? this.#claim(job).finally(() => this.#claims.delete(job.id));
     this.#claims.set(job.id, claim);
     return claim;
@@ -128,7 +132,7 @@ export class Executor {
       const job = await admission.verify(signed);
       const survey = await capacity.survey(job.spec);
       if (store.job(job.id) !== undefined) return job;
-      if (isStanding(job) || job.state !== "active" || !job.targets.includes(nodes.self)) return undefined;
+      if (job.state !== "active" || !job.targets.includes(nodes.self)) return undefined;
       if (this.#isStopped || capacity.obstacles(job.spec, survey).length > 0) return undefined;
       admission.accept(job);
       capacity.reserve(this.#firstRunId(job.id), job.spec);

@@ -10,7 +10,7 @@ import { runIdOf } from "../model/runs.ts";
 import type { OldCopyWatch } from "../old-copy.ts";
 import type { SchedulerContext } from "../ports.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
-import type { StandingJobs } from "../standing-jobs.ts";
+import type { StandingJobs } from "../standing/standing-jobs.ts";
 
 /** A job that arrives this soon after its submission has missed nothing. */
 const FRESH_MS = 5_000;

@@ -47,7 +47,7 @@ it("waits for a run's secrets without exposing them in the job, document or even
   isKeeperBack = true;
   await mesh.clock.advance(10_000);
   expect(mesh.started).toMatchObject([{ request: { secrets: { KEY: "hunter2" } } }]);
-  expect(JSON.stringify([await mesh.job(id), mesh.records.all(), mesh.events, mesh.problems])).not.toContain(
+  expect(JSON.stringify([await mesh.job(id), mesh.edits.all(), mesh.events, mesh.problems])).not.toContain(
     "hunter2",
   );
   expect(mesh.scheduler("pi-a").needs(binding.digest)).toBe(true);

@@ -1,4 +1,3 @@
-import type { Collection } from "@pi-controller/document";
 import { memoryCollection } from "@pi-controller/document/simulated";
 import { seededRandom, silentLogger } from "@pi-controller/runtime";
 import { VirtualClock } from "@pi-controller/runtime/testing";
@@ -21,7 +20,10 @@ function secondNode() {
       clock,
       logger: silentLogger,
       random: seededRandom(1),
-      documents: { mesh: { collection: <T>() => records as Collection<T> } },
+      resources: {
+        all: () => records.all(),
+        observe: (listener) => records.observe(() => listener("nightly")),
+      },
       files: { holders: () => ["first"] },
       nodes: { self: "second", all: () => ["first", "second"], isAlive: () => true },
       trust: { observe: () => () => undefined },

@@ -1,12 +1,11 @@
-import type { WritableDocument } from "@pi-controller/document";
 import { FileCopies, type FileCopiesComponents } from "@pi-controller/files";
 import { type Service, Subscriptions } from "@pi-controller/runtime";
 import type { InputFile } from "../contract/attachments.ts";
-import { standingJobsCollection } from "../standing-collection.ts";
+import type { JobResources } from "../standing/kind.ts";
 import type { InputFiles } from "./input-files.ts";
 
 interface InputCopiesComponents extends FileCopiesComponents {
-  readonly documents: { readonly mesh: Pick<WritableDocument, "collection"> };
+  readonly resources: Pick<JobResources, "observe"> & { all(): readonly unknown[] };
 }
 
 /**
@@ -29,10 +28,10 @@ export function inputCopies(
   return {
     name: copies.name,
     async start() {
-      const records = context.documents.mesh.collection(standingJobsCollection);
+      const { resources } = context;
       await copies.start();
-      subscriptions.add(records.observe(() => copies.trigger()));
-      if (records.all().length > 0) copies.trigger();
+      subscriptions.add(resources.observe(() => copies.trigger()));
+      if (resources.all().length > 0) copies.trigger();
     },
     async stop() {
       subscriptions.end();

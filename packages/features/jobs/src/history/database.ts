@@ -81,6 +81,11 @@ const tables: Tables = {
       name: "add jobs.lineage",
       apply: (database) => database.exec("ALTER TABLE jobs ADD COLUMN lineage TEXT"),
     },
+    {
+      // See `SignedJob.edit`. `text` keeps its form, because going back to the previous release leaves this database as it is.
+      name: "add jobs.edit",
+      apply: (database) => database.exec("ALTER TABLE jobs ADD COLUMN edit TEXT"),
+    },
   ],
 };
 

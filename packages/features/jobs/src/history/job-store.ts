@@ -1,14 +1,6 @@
 import { BoundedCache, type Unsubscribe } from "@pi-controller/runtime";
-import { type NodeId, parseJson } from "@pi-controller/schema";
-import {
-  type AcceptedJob,
-  digestOf,
-  isStanding,
-  parseJob,
-  type SignedJob,
-  signedDigestOf,
-  signedJobSchema,
-} from "../model/definition.ts";
+import type { NodeId } from "@pi-controller/schema";
+import { type AcceptedJob, isStanding, parseJob, type SignedJob } from "../model/definition.ts";
 import { type Progress, parseNote, type RunKey } from "../model/progress.ts";
 import type { RunRecord } from "../model/runs.ts";
 import type { Lease } from "../ports.ts";
@@ -40,8 +32,8 @@ export interface JobFilter {
   readonly limit: number;
 }
 
-interface SignedRow extends Omit<SignedJob, "lineage"> {
-  readonly lineage: string | null;
+interface SignedRow extends Omit<SignedJob, "edit"> {
+  readonly edit: string | null;
 }
 
 /** The jobs that this node has accepted, its own runs, and copies of those that other nodes have reported to it. */
@@ -50,7 +42,6 @@ export class JobStore {
   readonly #parsed = new BoundedCache<string, AcceptedJob>({ maxBytes: 4 * 1024 * 1024 });
   /** Many requests go through all schedules and services, which would keep evicting each other from the cache. */
   readonly #standing = new Map<string, AcceptedJob>();
-  #digests: Map<string, string> | undefined;
   readonly #listeners = new Map<string, Set<() => void>>();
   /** The sync that each job's last durable write is waiting for. */
   readonly #syncs = new Map<string, Promise<void>>();
@@ -85,7 +76,7 @@ export class JobStore {
   job(id: string): AcceptedJob | undefined {
     const cached = this.#standing.get(id) ?? this.#parsed.get(id);
     if (cached !== undefined) return cached;
-    const [row] = this.#sql.all<SignedRow>("SELECT text, signature, lineage FROM jobs WHERE id = ?", id);
+    const [row] = this.#sql.all<SignedRow>("SELECT text, signature, edit FROM jobs WHERE id = ?", id);
     const job = row && parseJob(signedJobOf(row));
     if (job !== undefined) this.#remember(job);
     return job;
@@ -94,16 +85,6 @@ export class JobStore {
   /** The schedules and services that have not been deleted. */
   standingJobs(): AcceptedJob[] {
     return this.#jobs("SELECT id FROM jobs WHERE expires_ms IS NULL AND state != 'deleted' ORDER BY id");
-  }
-
-  /** By id. It includes deleted ones, which are kept so that an old revision cannot bring them back, and may be too many to parse. */
-  standingDigests(): ReadonlyMap<string, string> {
-    this.#digests ??= new Map(
-      this.#sql
-        .all<{ id: string; text: string }>("SELECT id, text FROM jobs WHERE expires_ms IS NULL")
-        .map(({ id, text }) => [id, digestOf(text)]),
-    );
-    return this.#digests;
   }
 
   /** Newest first. */
@@ -128,19 +109,17 @@ export class JobStore {
   /** Adds or replaces a job, and adds to this node's duties for it. A new one-off job is not durable before `sync`. */
   saveJob(job: AcceptedJob, duties: readonly Duty[]): void {
     const { expiresAtMs, id, signed, spec, state } = job;
-    const lineage = signed.lineage === undefined ? null : JSON.stringify(signed.lineage);
     const save = (): void => {
       this.#sql.run(
-        `INSERT INTO jobs (id, name, state, expires_ms, signature, text, lineage) VALUES (?, ?, ?, ?, ?, ?, ?)
+        `INSERT INTO jobs (id, name, state, expires_ms, signature, text, edit) VALUES (?, ?, ?, ?, ?, ?, ?)
          ON CONFLICT (id) DO UPDATE SET state = excluded.state, signature = excluded.signature, text = excluded.text,
-           lineage = excluded.lineage, waiting_reason = NULL`,
-        ...[id, spec.name, state, expiresAtMs, signed.signature, signed.text, lineage],
+           edit = excluded.edit, waiting_reason = NULL`,
+        ...[id, spec.name, state, expiresAtMs, signed.signature, signed.text, signed.edit ?? null],
       );
       for (const duty of duties) this.setDuty(id, duty, true);
     };
     this.#sql.transaction(save);
     if (state !== "active" || isStanding(job)) this.#startSync(id);
-    if (isStanding(job)) this.#digests?.set(id, signedDigestOf(signed));
     this.#remember(job);
     this.#notify(id);
   }
@@ -352,6 +331,6 @@ function recordOf({ record }: { readonly record: string }): RunRecord {
   return JSON.parse(record) as RunRecord;
 }
 
-function signedJobOf({ lineage, ...signed }: SignedRow): SignedJob {
-  return lineage === null ? signed : signedJobSchema.parse({ ...signed, lineage: parseJson(lineage) });
+function signedJobOf({ edit, ...signed }: SignedRow): SignedJob {
+  return edit === null ? signed : { ...signed, edit };
 }

@@ -1,6 +1,5 @@
 // The signed job definition.
 import { hash } from "node:crypto";
-import { type Edit, lineageField } from "@pi-controller/feature/lineage";
 import {
   correlationIdSchema,
   type NodeId,
@@ -70,8 +69,11 @@ export type JobDefinition = z.output<typeof definitionSchema>;
 export const signedJobSchema = z.object({
   text: z.string().max(128 * 1024),
   signature: z.string().max(8_192),
-  // Only for a schedule or service.
-  ...lineageField,
+  /** The text of the edit from which a schedule or service was derived. The signature then covers that, and not `text`. */
+  edit: z
+    .string()
+    .max(128 * 1024)
+    .optional(),
 });
 export type SignedJob = z.infer<typeof signedJobSchema>;
 
@@ -100,17 +102,9 @@ export function summaryOf(job: AcceptedJob): JobSummary {
 /** Does not verify the signature. @throws MeshError INVALID_ARGUMENT */
 export function parseJob(signed: SignedJob): AcceptedJob {
   const job = parseInput(definitionSchema, parseJson(signed.text), "job");
-  const decoded = unwrapFields(job.spec);
+  // The rights for an edit were checked against its fields as they are.
+  const decoded = isStanding(job) && signed.edit !== undefined ? undefined : unwrapFields(job.spec);
   return { ...(decoded ? parseInput(definitionSchema, { ...job, ...decoded }, "job") : job), signed };
-}
-
-/** @returns undefined for a record that is malformed, or comes from a newer version */
-export function tryParseJob(signed: SignedJob): AcceptedJob | undefined {
-  try {
-    return parseJob(signed);
-  } catch {
-    return undefined;
-  }
 }
 
 /** The digest that the user signs. The prefix keeps a job's signature from being valid for anything else. */
@@ -118,34 +112,18 @@ export function digestOf(text: string): string {
   return hash("sha256", `job\n${text}`);
 }
 
-const digests = new WeakMap<SignedJob, string>();
-
-/** Like `digestOf`, but each text is hashed only once. @param signed may be an outline from the mesh document, which names its digest */
-export function signedDigestOf(signed: SignedJob & { readonly digest?: string | undefined }): string {
-  const digest = signed.digest ?? digests.get(signed) ?? digestOf(signed.text);
-  digests.set(signed, digest);
-  return digest;
-}
-
 /** Leaves out a job's program and environment. */
-export function withoutProgram<Job extends JobDefinition>(job: Job): Job {
-  const { image: _image, script: _script, ...spec } = job.spec;
-  return { ...job, spec: { ...spec, command: [], env: {}, inputs: [], outputs: [] } };
+export function withoutProgram<Spec extends Omit<JobSpec, "name">>({
+  image: _image,
+  script: _script,
+  ...spec
+}: Spec) {
+  return { ...spec, command: [], env: {}, inputs: [], outputs: [] };
 }
 
 /** The digest that a user signs to let a node trigger a schedule; see `delegation.ts`. */
 export function grantDigestOf(schedule: string, node: NodeId): string {
   return hash("sha256", `job grant\n${schedule}\n${node}`);
-}
-
-/** Whether `job` replaces `known`. Concurrent revisions of a standing job are ordered alike on every node. */
-export function supersedes(job: AcceptedJob, known: AcceptedJob): boolean {
-  if (job.revision !== known.revision) return job.revision > known.revision;
-  return isStanding(job) && job.signed.text > known.signed.text;
-}
-
-export function editOf({ revision, signed: { lineage } }: AcceptedJob): Edit {
-  return { version: revision, lineage };
 }
 
 export function isStanding({ expiresAtMs }: Pick<JobDefinition, "expiresAtMs">): boolean {

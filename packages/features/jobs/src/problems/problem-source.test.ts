@@ -4,6 +4,7 @@ import { TestMesh } from "@pi-controller/feature/testing";
 import { expect, it } from "vitest";
 import { manifest } from "../manifest.ts";
 import { SchedulerLoader } from "../scheduler-loader.ts";
+import { jobResources } from "../standing/kind.ts";
 import { MemoryLocks } from "../testing/memory-locks.ts";
 import { SimulatedRunner } from "../testing/simulated-runner.ts";
 import { jobProblemSource } from "./problem-source.ts";
@@ -14,7 +15,8 @@ it("lists a damaged job database across restarts, until its copy is deleted", as
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const loader = new SchedulerLoader(context, {
+      const loader: SchedulerLoader = new SchedulerLoader(context, {
+        resources: jobResources(context, () => loader),
         databasePath: join(context.paths.directory, "jobs.db"),
         ports: () => ({
           locks: new MemoryLocks(context.clock).portFor(() => true),

@@ -120,7 +120,7 @@ describe("a call that a job's node forwards", () => {
 
   it("is refused from a node that presents a job of another node", async () => {
     const { mesh } = await meshWithJob({ service: true });
-    const signed = mesh.records.get("heat") ?? expect.fail("No record");
+    const signed = mesh.scheduler("pi-a").standingJobs()[0]?.signed ?? expect.fail("No record");
     mesh.scheduler("pi-a").roles.signedJobFor = () => signed;
     const forwarded = mesh.scheduler("pi-c").roles.ofEvidence("job-run:x", mesh.node("pi-a").id);
     await expect(mesh.run(forwarded)).rejects.toThrow("does not run on the node that sent it");
@@ -128,12 +128,32 @@ describe("a call that a job's node forwards", () => {
 
   it("is refused from a node that presents an earlier revision", async () => {
     const { mesh } = await meshWithJob({ service: true });
-    const signed = mesh.records.get("heat") ?? expect.fail("No record");
+    const signed = mesh.scheduler("pi-a").standingJobs()[0]?.signed ?? expect.fail("No record");
     await mesh.call(pauseJob, { id: "heat" });
     await mesh.clock.advance(20_000);
     mesh.scheduler("pi-b").roles.signedJobFor = () => signed;
     const forwarded = mesh.scheduler("pi-c").roles.ofEvidence("job-run:x", mesh.node("pi-b").id);
     await expect(mesh.run(forwarded)).rejects.toThrow("has ended or changed");
+  });
+
+  it("has the role that was signed, whatever text its node presents with that signature", async () => {
+    const { mesh } = await meshWithJob({ service: true });
+    const { signed, ...job } = mesh.scheduler("pi-a").standingJobs()[0] ?? expect.fail("No job");
+    const presenting = (changes: object) => {
+      const text = JSON.stringify({ ...job, ...changes });
+      mesh.scheduler("pi-b").roles.signedJobFor = () => ({ ...signed, text });
+      return mesh.run(mesh.scheduler("pi-c").roles.ofEvidence("job-run:x", mesh.node("pi-b").id));
+    };
+    const genuine = await presenting({});
+    const spec = { ...job.spec, role: "admin" };
+    expect(await presenting({ spec })).toMatchObject({ role: genuine.role, intents: genuine.intents });
+    const oneOff = await presenting({
+      id: "01JGFJJZ000000000000000000",
+      spec: { ...spec, service: false },
+      targets: [mesh.node("pi-b").id],
+      expiresAtMs: mesh.clock.now(),
+    });
+    expect(oneOff.intents[0]?.digest).not.toBe(genuine.intents[0]?.digest);
   });
 
   it("is refused a day after a one-off job should have started", async () => {

@@ -7,16 +7,17 @@ import { checkDelegated, type DelegationComponents } from "../delegation.ts";
 import type { Members } from "../members.ts";
 import {
   type AcceptedJob,
-  digestOf,
+  isStanding,
   lockNameOf,
   parseJob,
   runsAnywhere,
   type SignedJob,
-  supersedes,
 } from "../model/definition.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { demandNotStolen } from "../revocation.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
+import { signedDigestOf } from "../standing/conversion.ts";
+import type { StandingJobs } from "../standing/standing-jobs.ts";
 import { runEvidence, runOfEvidence, runOfToken, runToken } from "./credentials.ts";
 import type { ReplacedJobs } from "./replaced-jobs.ts";
 
@@ -28,6 +29,7 @@ export interface JobRolesComponents extends DelegationComponents, Pick<Scheduler
   readonly members: Pick<Members, "targetsOf" | "targetsOfJob">;
   readonly peers: Pick<SchedulerRpc, "ask">;
   readonly replaced: Pick<ReplacedJobs, "of">;
+  readonly standing: Pick<StandingJobs, "receive">;
   readonly lockHolder: (name: string) => Promise<NodeId | undefined>;
 }
 
@@ -72,7 +74,8 @@ export class JobRoles {
    */
   async ofEvidence(evidence: string, from: NodeId): Promise<JobRun> {
     const { lockHolder, members, now, peers } = this.#components;
-    const job = parseJob(await peers.ask(from, "jobs.signed-job", { evidence }));
+    const claimed = parseJob(await peers.ask(from, "jobs.signed-job", { evidence }));
+    const job = isStanding(claimed) ? await this.#ownCopyOf(claimed) : claimed;
     const isPlaced = runsAnywhere(job)
       ? (await lockHolder(lockNameOf(job))) === from
       : members.targetsOfJob(job).includes(from);
@@ -80,6 +83,17 @@ export class JobRoles {
     const isCurrent = (): boolean => !this.#isReplaced(job) && now() <= latestEndOf(job);
     if (!isCurrent()) throw refused("its job has ended or changed");
     return this.#describe(runOfEvidence(evidence) ?? "", job, isCurrent);
+  }
+
+  /** The signature of a schedule or service does not cover the text that another node sends. */
+  async #ownCopyOf(claimed: AcceptedJob): Promise<AcceptedJob> {
+    // A revision that cannot be had is refused below.
+    await this.#components.standing.receive(claimed).catch(() => undefined);
+    const job = this.#inEffect(claimed.id).find(
+      ({ signed }) => signed.signature === claimed.signed.signature,
+    );
+    if (job === undefined) throw refused("its job has ended or changed");
+    return job;
   }
 
   /** The revisions for which a run on this node may hold a token; none once it has ended. */
@@ -101,7 +115,9 @@ export class JobRoles {
     const { replaced, store } = this.#components;
     if (replaced.of(job.id).some(({ signed }) => signed.text === job.signed.text)) return false;
     const known = store.job(job.id);
-    return store.isSpent(job.id) || (known !== undefined && supersedes(known, job));
+    const isOutdated =
+      known !== undefined && known.revision >= job.revision && known.signed.text !== job.signed.text;
+    return store.isSpent(job.id) || isOutdated;
   }
 
   #describe(id: string, job: AcceptedJob, isCurrent: () => boolean): JobRun {
@@ -121,9 +137,13 @@ export class JobRoles {
   }
 
   #intentOf(job: AcceptedJob): JobRun["intents"][number] {
-    const { signature, text } = job.signed;
     demandNotStolen(this.#components, job);
-    return checkDelegated(this.#components, job) ?? { signature, digest: digestOf(text) };
+    return (
+      checkDelegated(this.#components, job) ?? {
+        signature: job.signed.signature,
+        digest: signedDigestOf(job),
+      }
+    );
   }
 }
 

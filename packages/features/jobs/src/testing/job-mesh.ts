@@ -1,22 +1,21 @@
 // Schedulers with their real store, on a simulated runner and with locks in memory.
 import type { Database } from "@pi-controller/database";
-import type { Collection } from "@pi-controller/document";
-import type { FeatureContext } from "@pi-controller/feature";
-import { type PeerParts, type StartOptions, TestMesh } from "@pi-controller/feature/testing";
+import type { FeatureContext, SignedRecord } from "@pi-controller/feature";
+import type { Conflict } from "@pi-controller/feature/conflicts";
+import { ForgedEdits, type PeerParts, type StartOptions, TestMesh } from "@pi-controller/feature/testing";
 import { encodeJson } from "@pi-controller/mesh";
 import { backgroundService, sleep } from "@pi-controller/runtime";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import { getJob, listRuns, submitJob } from "../contract/jobs.ts";
+import { jobResource } from "../contract/resource.ts";
 import type { Job, JobDetails, Run } from "../contract/views.ts";
 import { openJobDatabase } from "../history/database.ts";
 import { manifest } from "../manifest.ts";
 import type { Method } from "../messages.ts";
-import type { SignedJob } from "../model/definition.ts";
 import type { RunRequest } from "../runner/runner.ts";
 import type { Scheduler, SchedulerPorts } from "../scheduler.ts";
-import { standingJobsCollection } from "../standing-collection.ts";
 import { createScheduler } from "./create-scheduler.ts";
 import { MemoryLocks } from "./memory-locks.ts";
 import { type Behaviour, defaultBehaviour, SimulatedRunner } from "./simulated-runner.ts";
@@ -79,9 +78,17 @@ export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> 
   }
 
   /** The standing jobs in the mesh document of the first node that runs, or else of the first node. */
-  get records(): Collection<SignedJob> {
+  get edits(): ForgedEdits {
     const node = this.nodes.find(({ id }) => this.isRunning(id)) ?? this.node(sampleNodeId(1));
-    return node.documents.mesh.collection(standingJobsCollection);
+    return new ForgedEdits(node, jobResource.kind);
+  }
+
+  async signedRecords(at = "pi-a"): Promise<readonly SignedRecord[]> {
+    return (await this.peer(at).features.jobs.signedRecords?.[0]?.list()) ?? [];
+  }
+
+  async conflicts(at: string): Promise<readonly Conflict[]> {
+    return (await this.peer(at).features.jobs.conflicts?.()) ?? [];
   }
 
   machine(name: string): Machine {
@@ -163,7 +170,7 @@ export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> 
 
   #createJobs(context: FeatureContext<typeof manifest>, { node, signal }: PeerParts): Jobs {
     const machine = this.machine(node.id);
-    const { procedures, scheduler, services } = createScheduler(
+    const jobs = createScheduler(
       // The runner and the locks outlive a peer, and their deadlines are on this monotonic clock.
       { ...context, clock: this.clock },
       {
@@ -187,11 +194,11 @@ export class JobMesh extends TestMesh<typeof manifest, { readonly jobs: Jobs }> 
     );
     // A crash stops no services, so the scheduler would go on recording the ends of runs.
     const detached = new Promise<void>((resolve) => {
-      signal.addEventListener("abort", () => resolve(scheduler.stop()));
+      signal.addEventListener("abort", () => resolve(jobs.scheduler.stop()));
     });
     const startupMs = this.#startupMs;
     const delay = backgroundService("slow start", () => sleep(this.clock, startupMs));
-    return { procedures, scheduler, detached, services: startupMs > 0 ? [delay, ...services] : services };
+    return { ...jobs, detached, services: [...(startupMs > 0 ? [delay] : []), ...(jobs.services ?? [])] };
   }
 
   #createRunner(id: NodeId): SimulatedRunner {

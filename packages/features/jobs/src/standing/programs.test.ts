@@ -1,9 +1,8 @@
 import { MINUTE_MS } from "@pi-controller/schema";
 import { beforeEach, expect, it, vi } from "vitest";
-import { deleteJob, listJobs } from "./contract/index.ts";
-import { MAX_STANDING_JOBS } from "./contract/jobs.ts";
-import { standingJobsCollection } from "./standing-collection.ts";
-import { JobMesh } from "./testing/job-mesh.ts";
+import { deleteJob, listJobs, pauseJob } from "../contract/index.ts";
+import { MAX_STANDING_JOBS } from "../contract/jobs.ts";
+import { JobMesh } from "../testing/job-mesh.ts";
 
 const id = "task";
 const script = `#${"long ".repeat(6_000)}`;
@@ -13,7 +12,7 @@ let mesh: JobMesh;
 const submit = (name = id) =>
   mesh.submit({ name, script, placement: { kind: "all" }, schedule: { cron: "0 0 1 7 *" } });
 const scriptAt = (node: string) => mesh.scheduler(node).standingJobs()[0]?.spec.script;
-const recordLength = () => JSON.stringify(mesh.records.get(id)).length;
+const recordLength = () => JSON.stringify(mesh.edits.records.all()).length;
 
 beforeEach(async () => {
   mesh = await JobMesh.start(["pi-a", "pi-b", "pi-c"]);
@@ -48,22 +47,38 @@ it("a node that has lost its job database gets a long script back without the ot
   expect(scriptAt("pi-c")).toBe(script);
 });
 
-it("a long script that an earlier release has published moves out of the mesh document", async () => {
+it("a node that has lost its copy of a long script can pause the job without the others", async () => {
   await submit();
-  await mesh.records.put(id, mesh.scheduler("pi-a").standingJobs()[0]?.signed ?? expect.fail("No job"));
-  await mesh.clock.advance(MINUTE_MS);
-  expect(recordLength()).toBeLessThan(4_000);
+  await mesh.clock.advance(1_000);
+  for (const node of ["pi-a", "pi-b", "pi-c"]) await mesh.kill(node);
+  mesh.machine("pi-c").texts.clear();
+  await mesh.boot("pi-c");
+  await mesh.call(pauseJob, { id }, { at: "pi-c" });
+  expect(mesh.scheduler("pi-c").standingJobs()).toMatchObject([{ state: "paused", spec: { script } }]);
 });
 
-it("a node does not accept an outline in place of its text", async () => {
+it("a node does not accept another text in place of a long script", async () => {
   await mesh.kill("pi-c");
   await submit();
-  const records = mesh.node("pi-a").documents.mesh.collection(standingJobsCollection);
-  const { digest: _, ...outline } = records.get(id) ?? expect.fail("No record");
-  await records.put(id, outline);
+  for (const node of ["pi-a", "pi-b"])
+    mesh.scheduler(node).standing.programs.textOf = () => '{"script":"evil"}';
   await mesh.boot("pi-c");
   await mesh.clock.advance(5_000);
   expect(mesh.scheduler("pi-c").standingJobs()).toEqual([]);
+});
+
+it("a long script that has lost a conflict is shown whole on any node, and can be restored there", async () => {
+  mesh.partition(["pi-b"]);
+  await submit();
+  await mesh.clock.advance(1_000);
+  await mesh.submit({ name: id, command: ["true"], schedule: { cron: "0 0 1 7 *" } }, "pi-b");
+  mesh.heal();
+  await mesh.clock.advance(20_000);
+  const [conflict] = await mesh.conflicts("pi-c");
+  expect(conflict?.lost.content).toMatchObject({ script });
+  await mesh.run(Promise.resolve(conflict?.restore?.(mesh.caller({ at: "pi-c" }), undefined)));
+  await mesh.clock.advance(1_000);
+  expect(scriptAt("pi-b")).toBe(script);
 });
 
 it("deleting a job removes its long text from every node", async () => {

@@ -1,7 +1,18 @@
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { expect, it } from "vitest";
-import { deleteJob, getJob, submitJob } from "./contract/index.ts";
-import { JobMesh } from "./testing/job-mesh.ts";
+import { deleteJob, getJob, jobResource, jobSpecSchema, submitJob } from "../contract/index.ts";
+import { JobMesh } from "../testing/job-mesh.ts";
+
+describeKind(jobResource, async () => {
+  const echoing = (word: string) => ({
+    name: "nightly",
+    spec: jobSpecSchema.parse({ command: ["echo", word], schedule: { cron: "0 3 1 6 *" } }),
+    paused: false,
+    correlationId: "test",
+  });
+  return { mesh: await JobMesh.start(["a", "b"]), specs: [echoing("1"), echoing("2"), echoing("3")] };
+});
 
 describeResourceContract("a schedule", async () => {
   const mesh = await JobMesh.start(["a", "b", "c"]);
@@ -20,7 +31,7 @@ describeResourceContract("a schedule", async () => {
       const [job] = mesh.scheduler(at).standingJobs();
       return job && (Number(job.spec.command?.[1]) as Variant);
     },
-    conflicts: (at) => mesh.scheduler(at).conflicts(mesh.node(at).signatures),
+    conflicts: (at) => mesh.conflicts(at),
   };
 });
 

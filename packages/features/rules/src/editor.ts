@@ -159,7 +159,10 @@ export class Editor {
     const disableOne = (node: NodeId) => disableAt(this.#components, { name, node }, call);
     return delivery.store().then(
       () => answersOf(delivery),
-      (error: unknown) => this.#stopWithoutEdit(state, delivery, disableOne, error),
+      (error: unknown) =>
+        wasSavedMeanwhile(error)
+          ? this.disable(name, call)
+          : this.#stopWithoutEdit(state, delivery, disableOne, error),
     );
   }
 
@@ -200,9 +203,7 @@ export class Editor {
       () => undefined,
       (error: unknown) => ({ error }),
     );
-    // Somebody has saved the rule meanwhile, perhaps with other nodes.
-    if (failure?.error instanceof MeshError && failure.error.reason === "STALE_REVISION")
-      return this.delete(name, options, rest());
+    if (wasSavedMeanwhile(failure?.error)) return this.delete(name, options, rest());
     if (failure !== undefined) await this.#stopWithoutEdit(state, delivery, deleteOne, failure.error);
     try {
       if (failure === undefined) await delivery.send();
@@ -494,4 +495,9 @@ export function verifiedSpecOf(state: RuleState, meshZone: string | undefined): 
 
 function notFound(name: string): MeshError {
   return new MeshError("NOT_FOUND", `There is no rule named ${name}`);
+}
+
+/** The rule may have other nodes now, so stopping it has to start again. */
+function wasSavedMeanwhile(error: unknown): boolean {
+  return error instanceof MeshError && error.reason === "STALE_REVISION";
 }

@@ -74,5 +74,3 @@ export interface ClusterSteps {
   readonly after: readonly Step[];
   readonly remarks: readonly string[];
 }
-
-/** A step whose place in the plan is not decided yet. */

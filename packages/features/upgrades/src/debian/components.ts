@@ -8,8 +8,6 @@ import type { UpgradeClient } from "../root/index.ts";
 import type { debianActions } from "./root/index.ts";
 import type { Windows } from "./window/windows.ts";
 
-/** A step whose place in the plan is not decided yet. */
-
 export interface ClusterSteps {
   readonly before: readonly Step[];
   readonly after: readonly Step[];

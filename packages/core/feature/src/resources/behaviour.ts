@@ -117,6 +117,8 @@ export interface Formerly {
   readonly endedWithRecord?: boolean;
   /** The records that this node had accepted, if they were in no state file. They have the format of the first source. */
   readonly ownCopy?: () => readonly object[];
+  /** For old records that build on earlier ones, which signing one again deletes: its content with what it needs of those. */
+  readonly standalone?: (edit: Edit, history: readonly Edit[]) => Promise<Edit["content"]>;
   /** Translates the kind's part of an older backup into a `Saved`, which is then validated. */
   readonly backup?: (saved: unknown) => unknown;
   /** Reads the JSON of an old secret: the field's value, and the text whose SHA-256 the record has. */

@@ -205,7 +205,9 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
       const stored = part === MAIN ? this.#byId.get(id) : undefined;
       // What `current` has taken away must not return with a new version.
       const inForce = stored && this.behaviour.current?.(stored);
-      const content = (inForce && this.#format.split(inForce, edit.content).get(MAIN)) ?? edit.content;
+      const standalone = "source" in edit.record ? this.behaviour.formerly?.standalone : undefined;
+      const whole = standalone ? await standalone(edit, await this.log.history(id)) : edit.content;
+      const content = (inForce && this.#format.split(inForce, whole).get(MAIN)) ?? whole;
       const heads = this.log.headsOf(edit);
       if (heads[0] !== edit)
         throw new MeshError("FAILED_PRECONDITION", `${capitalized(this.subjectOf(name))} has changed`);

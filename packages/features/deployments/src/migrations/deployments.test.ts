@@ -86,6 +86,12 @@ it("does not apply an overruled deletion of 0.4.0 when its conflict is discarded
   expect(idsAt(node)).toEqual({ revisions: ["a", "b", "c"], overruled: [] });
 });
 
+it("passes the history of 0.4.0 on to a node that joins after a conflict was discarded", async () => {
+  const node = await upgraded(SPLIT);
+  await (await withResources([node.records], {}).conflicts?.())?.[0]?.discard(admin);
+  expect(idsAt(await startNode(node.collections))).toEqual({ revisions: ["a", "b", "c"], overruled: [] });
+});
+
 it("ignores a record of 0.4.0 that a member has altered", async () => {
   const alter = (text: string) => text.replace('"ada"', '"eve"');
   const node = await upgraded([

@@ -4,9 +4,17 @@ import { type Edit, type Formerly, hasSeen } from "@pi-controller/feature/resour
 import { formerSource } from "@pi-controller/feature/resources/migrations";
 import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
+import type { Entry } from "../registry/history.ts";
 
 export const formerDeployments: Formerly = {
   sources: [entriesIn("deployment-revisions", "revision"), entriesIn("deployment-deletions", "deletion")],
+  async standalone(edit, history) {
+    const { deploymentOf, earlierEntries } = await import("../registry/history.ts");
+    const entryOf = ({ content, version }: Edit) => ({ ...(content?.["entry"] as Entry), version });
+    const entry = entryOf(edit);
+    const before = deploymentOf(edit.name, formerAncestorsOf(entry.id, history).map(entryOf));
+    return { ...edit.content, earlier: entry.kind === "deletion" ? [] : earlierEntries(before, entry, []) };
+  },
 };
 
 /** The old records that the one with this entry follows, oldest first. */

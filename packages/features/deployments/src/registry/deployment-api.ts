@@ -125,11 +125,11 @@ export class DeploymentApi {
       for (const written of file.deployments) {
         const targetClusters = clusters.length > 0 ? [...new Set(clusters)] : written.targetClusters;
         const request = { ...written, targetClusters };
-        const { revisions = [] } = deployments.get(request.name) ?? {};
+        const { overruled = [], revisions = [] } = deployments.get(request.name) ?? {};
         const given = { origin: input.origin, base: baseOf(source, request.name) };
         if (!force) {
           this.#requireReplaceable(request);
-          requireFresh(request, { ...given, createdBy: call.requester.userName }, revisions);
+          requireFresh(request, { ...given, createdBy: call.requester.userName }, { overruled, revisions });
         }
         const from = provenanceToStore(given, revisions);
         proposals.push(await this.#propose(request, call, { force, from, together: file.deployments }));

@@ -50,7 +50,7 @@ export function createDeploymentRecords(context: ResourceContext): DeploymentRec
     saveAgain: (name, spec, call) =>
       spec === undefined
         ? context.calls.call(deleteDeployment, { id: name, deleteObjects: false }, call)
-        : records.save(spec, call),
+        : records.save(withoutEarlierDeletion(spec), call),
     recordKind: "deployment",
     // They are saved as requests, after their packages.
     backup: false,
@@ -67,6 +67,14 @@ export function isDeletion({ entry }: DeploymentSpec): boolean {
 export function clustersUsedBy(records: DeploymentRecords, name: string): string[] {
   const heads = records.log.headsOf({ id: name, part: MAIN });
   return [...new Set(heads.flatMap((edit) => records.specWith(edit)?.clusters ?? []))];
+}
+
+/** A review shows only the latest entry, so it must not sign a deletion of data. Nodes that have accepted that one look it up. */
+function withoutEarlierDeletion({ earlier, ...spec }: DeploymentSpec): DeploymentSpec {
+  const kept = earlier?.map((copy) =>
+    copy.kind === "deletion" ? { id: copy.id, kind: copy.kind, number: copy.number } : copy,
+  );
+  return { ...spec, ...(kept && { earlier: kept }) };
 }
 
 function describe({ entry, name }: DeploymentSpec): string {

@@ -292,6 +292,19 @@ describe("the signed records of a deployment", () => {
     expect(late.deployments.history("hello").items.map(({ number }) => number)).toEqual([3, 2, 1]);
   });
 
+  it("do not bring a forged deletion of the app's data with them when a user keeps them", async () => {
+    const node = await startNode();
+    await node.apply(app(1));
+    const common = { name: "hello", number: 1, id: "x", version: 1, createdBy: "ada", createdAtMs: 1 };
+    const deletion = { ...common, kind: "deletion", deletesObjects: true, deletesVolumes: true };
+    await forge(node, (text) =>
+      withNumber(2)(text).replace('"earlier":[]', `"earlier":[${JSON.stringify(deletion)}]`),
+    );
+    await (await listedAt(node)).at(-1)?.keep(admin);
+    await node.context.clock.advance(1);
+    expect(node.store.get("hello")).toMatchObject({ revisions: [{ number: 2 }], deletion: undefined });
+  });
+
   it("are removed by a deletion that clusters carry out", async () => {
     const { early } = await withRemovedAuthor();
     await (await listedAt(early))[0]?.remove?.(admin);
@@ -356,6 +369,15 @@ describe("concurrent changes", () => {
     await heal(left, right);
     await left.apply(app(4));
     expect(lines(left)).toEqual(["4 4 waiting", "3 21 overruled", "2 99 replaced", "1 1 replaced"]);
+  });
+
+  it("make a file stale that was exported from an overruled revision with a higher number", async () => {
+    const [left, right] = await partitioned();
+    for (const version of [20, 21]) await left.apply(app(version));
+    const { source } = await left.deployments.export({ id: "hello" });
+    await right.apply(app(99));
+    await heal(left, right);
+    await expect(left.apply(source, { origin: "0000000a" })).rejects.toThrow("would revert revision 2");
   });
 
   it("are a conflict until the loser is restored", async () => {

@@ -3,7 +3,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { MeshError } from "@pi-controller/schema";
 import { NO_FILE } from "../contract/deployments.ts";
 import type { DeploymentRequest } from "./model.ts";
-import type { Revision } from "./revisions.ts";
+import type { Revision, StoredDeployment } from "./revisions.ts";
 
 /** Where a request has come from. */
 export type Provenance = Pick<Revision, "base" | "origin">;
@@ -28,15 +28,16 @@ export function provenanceToStore(given: Provenance, revisions: readonly Revisio
 export function requireFresh(
   request: DeploymentRequest,
   from: Provenance & Pick<Revision, "createdBy">,
-  revisions: readonly Revision[],
+  { overruled, revisions }: Pick<StoredDeployment, "overruled" | "revisions">,
 ): void {
   const latest = revisions.at(-1);
   if (latest === undefined || isSame(latest.request, request)) return;
   const seen = Math.max(from.base ?? 0, lastAppliedFrom(from, revisions)?.number ?? 0);
   const since = revisions.filter(({ number }) => number >= seen);
+  const isOverruled = seen > latest.number && overruled.some(({ number }) => number >= seen);
   // An undo may have brought back the revision that the file is based on.
   if (
-    seen > latest.number ||
+    (seen > latest.number && !isOverruled) ||
     since.some((each) => each.number === seen && isSame(each.request, latest.request))
   )
     return;
@@ -46,7 +47,8 @@ export function requireFresh(
       ? isFile(from) &&
         latest.origin !== undefined &&
         (latest.origin === NO_FILE || revisions.some((each) => isSame(each.request, request)))
-      : from.origin === NO_FILE ||
+      : isOverruled ||
+        from.origin === NO_FILE ||
         latest.origin === NO_FILE ||
         since.some((each) => bringsBack(each.request, latest.request, request));
   if (!isStale) return;

@@ -1,5 +1,5 @@
 import type { DeploymentsContext } from "../ports.ts";
-import { isSameRevision, type UnitStatus } from "./unit-status.ts";
+import { compareRevisions, isSameRevision, type UnitStatus } from "./unit-status.ts";
 
 /** `Pending` and `Applying` last only a moment, and every change passes through them. */
 const REPORTED_STATES: ReadonlySet<string> = new Set(["Progressing", "Available", "Degraded"]);
@@ -28,9 +28,9 @@ export function emitChanges(
   }
   const data = { ...unit, revision: revision.number };
   if (!isSameRevision(before?.revision, revision)) {
-    const from = before?.revision?.number ?? 0;
-    if (from > revision.number)
-      events.emit("deployments.revision.rolled-back", { node, data: { ...data, from } });
+    const from = before?.revision;
+    if (from && compareRevisions(from, revision) > 0)
+      events.emit("deployments.revision.rolled-back", { node, data: { ...data, from: from.number } });
     else events.emit("deployments.revision.started", { node, data });
   }
   if (after.state !== before?.state && REPORTED_STATES.has(after.state)) {

@@ -3,3 +3,7 @@ export function asSentence(message: string): string {
   const text = message.trim();
   return text === "" || /[.!?]$/.test(text) ? text : `${text}.`;
 }
+
+export function capitalized(phrase: string): string {
+  return phrase.charAt(0).toUpperCase() + phrase.slice(1);
+}

@@ -4,6 +4,7 @@ import {
   type Delivery,
   type DeliveryOptions,
   explained,
+  isStale,
   nothingChanged,
 } from "@pi-controller/feature/resources";
 import { deleterByName } from "@pi-controller/feature/signing";
@@ -160,9 +161,7 @@ export class Editor {
     return delivery.store().then(
       () => answersOf(delivery),
       (error: unknown) =>
-        wasSavedMeanwhile(error)
-          ? this.disable(name, call)
-          : this.#stopWithoutEdit(state, delivery, disableOne, error),
+        isStale(error) ? this.disable(name, call) : this.#stopWithoutEdit(state, delivery, disableOne, error),
     );
   }
 
@@ -203,7 +202,8 @@ export class Editor {
       () => undefined,
       (error: unknown) => ({ error }),
     );
-    if (wasSavedMeanwhile(failure?.error)) return this.delete(name, options, rest());
+    // An edit that was saved meanwhile may have given the rule other nodes.
+    if (isStale(failure?.error)) return this.delete(name, options, rest());
     if (failure !== undefined) await this.#stopWithoutEdit(state, delivery, deleteOne, failure.error);
     try {
       if (failure === undefined) await delivery.send();
@@ -495,9 +495,4 @@ export function verifiedSpecOf(state: RuleState, meshZone: string | undefined): 
 
 function notFound(name: string): MeshError {
   return new MeshError("NOT_FOUND", `There is no rule named ${name}`);
-}
-
-/** The rule may have other nodes now, so stopping it has to start again. */
-function wasSavedMeanwhile(error: unknown): boolean {
-  return error instanceof MeshError && error.reason === "STALE_REVISION";
 }

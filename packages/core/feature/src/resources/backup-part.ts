@@ -3,9 +3,10 @@ import { type Implementation, implement, procedure, withDryRun } from "@pi-contr
 import { type NodeId, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { BackupPart, Difference, PartRestoreRequest } from "../backup.ts";
+import { capitalized } from "../sentence.ts";
 import type { BackupOptions, Saved } from "./behaviour.ts";
 import { confirmed, passwordFrom } from "./password.ts";
-import { capitalized, type ResourceStore } from "./store.ts";
+import { type ResourceStore } from "./store.ts";
 
 type Store<Spec extends object> = ResourceStore<Spec, unknown>;
 

@@ -1,12 +1,14 @@
 // The edits on which a user has to decide: those that have lost a conflict, and those whose signature is in doubt.
+
 import { isDeepStrictEqual } from "node:util";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import type { Conflict, ConflictSide } from "../conflicts.ts";
+import { capitalized } from "../sentence.ts";
 import type { RequiredRights, SignedRecord } from "../signatures.ts";
 import { type Edit, MAIN } from "./edit.ts";
 import { restored } from "./history.ts";
-import { capitalized, demandAll, type ResourceStore } from "./store.ts";
+import { demandAll, type ResourceStore } from "./store.ts";
 
 type Store<Spec extends object> = ResourceStore<Spec, unknown>;
 

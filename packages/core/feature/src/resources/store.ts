@@ -3,6 +3,7 @@ import { type CallContext, endDryRun, type Requester, requireRevision } from "@p
 import type { ResourceKind } from "@pi-controller/procedures/resource";
 import { Emitter, type Unsubscribe } from "@pi-controller/runtime";
 import { type Access, MeshError } from "@pi-controller/schema";
+import { capitalized } from "../sentence.ts";
 import type { RequiredRights } from "../signatures.ts";
 import { refusalOf } from "../signing.ts";
 import type { Behaviour, ResourceContext, Stored } from "./behaviour.ts";
@@ -494,8 +495,4 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
 export function demandAll(requester: Requester, rights: RequiredRights): void {
   const refusal = refusalOf(requester, rights);
   if (refusal !== undefined) throw new MeshError("PERMISSION_DENIED", refusal);
-}
-
-export function capitalized(phrase: string): string {
-  return phrase.charAt(0).toUpperCase() + phrase.slice(1);
 }

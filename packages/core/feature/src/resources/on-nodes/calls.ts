@@ -62,6 +62,10 @@ export function isUnanswered(error: unknown): boolean {
   return error instanceof MeshError && UNANSWERED.includes(error.code);
 }
 
+export function isStale(error: unknown): boolean {
+  return error instanceof MeshError && error.reason === "STALE_REVISION";
+}
+
 /** The start of the message that refuses an edit because of an absent node. */
 export function nothingChanged(nodes: ResourceContext["nodes"], absent: NodeId): string {
   return `${nodes.nameOf(absent)} is ${nodes.isAlive(absent) ? "not responding" : "down"}, so nothing was changed`;

@@ -3,9 +3,10 @@ import type { Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { NodeStatus } from "../../node-status.ts";
 import { nodeProblemKey, type Problem } from "../../problems.ts";
+import { capitalized } from "../../sentence.ts";
 import type { Edit } from "../edit.ts";
 import { ancestorsOf } from "../history.ts";
-import { capitalized, type ResourceStore, type Update } from "../store.ts";
+import { type ResourceStore, type Update } from "../store.ts";
 import { isUnreadable, type NodeBehaviour, type Waiting, type Wanted } from "./behaviour.ts";
 import { briefly, isUnanswered, requestsOf } from "./calls.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
@@ -13,7 +14,15 @@ import { NodeReconciler } from "./node-reconciler.ts";
 import { Progress } from "./progress.ts";
 
 export * from "./behaviour.ts";
-export { briefly, countDown, explained, isUnanswered, nothingChanged, SYNC_WITHIN_MS } from "./calls.ts";
+export {
+  briefly,
+  countDown,
+  explained,
+  isStale,
+  isUnanswered,
+  nothingChanged,
+  SYNC_WITHIN_MS,
+} from "./calls.ts";
 export type { Delivery, DeliveryOptions } from "./delivery.ts";
 
 /** Makes a kind run on nodes. The feature lists it among its services, and adds its `procedures` and `problems`. */

@@ -43,7 +43,7 @@ export async function signedRecordsOf<Spec extends object>(store: Store<Spec>): 
       ...(await listed(winner)),
       isInEffect: inReview !== "stops" || isDeletion || !(await store.isUnderReview(name)),
       isObsolete: isDeletion || store.find(name) === undefined,
-      keep: (call) => store.confirm(winner, [], call),
+      keep: (call) => signAgain(store, winner, [], call),
       remove: isDeletion ? undefined : (call) => apply(store, { ...winner, content: null }, call),
     });
     for (const lost of losers) {
@@ -109,9 +109,24 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
         }),
     async discard(call) {
       await store.behaviour.checkAuthor?.(winner, call);
-      await store.confirm(winner, alike(), call);
+      await signAgain(store, winner, alike(), call);
     },
   };
+}
+
+/** The new signature would outrank a newer edit that this node cannot verify, which may be a genuine move or deletion. */
+async function signAgain<Spec extends object>(
+  store: Store<Spec>,
+  winner: Edit,
+  replaces: readonly Edit[],
+  call: CallContext,
+): Promise<void> {
+  if (store.log.unverified().some(({ id, part }) => id === winner.id && part === winner.part))
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `${capitalized(store.subjectOf(nameOf(store, winner)))} has a newer change that this node cannot verify. Keep or delete that record first`,
+    );
+  await store.confirm(winner, replaces, call);
 }
 
 /** Makes an edit's change as the caller. @throws MeshError FAILED_PRECONDITION if its content is not what its description says */

@@ -172,6 +172,21 @@ it("lets a new node keep a record that it cannot verify, without a conflict on t
   expect(await mesh.peer("a").features.apps.conflicts?.()).toEqual([]);
 });
 
+it("does not let a renewal on a node that has missed a move bring the old copy back", async () => {
+  const mesh = await AppMesh.of();
+  await mesh.up({ files: wikiFiles(), node: idOf("a") }, { user: "bob" });
+  await mesh.stop("c");
+  await mesh.succeed(api.moveApp, TO_B, { user: "bob" });
+  mesh.users.removeAsStolen("bob");
+  await mesh.start("c");
+  await mesh.clock.advance(MINUTE_MS);
+  const [outdated] = (await mesh.peer("c").features.apps.signedRecords?.[0]?.list()) ?? [];
+  const renewal = mesh.run(outdated?.keep(mesh.caller({ at: "c" })) ?? Promise.resolve());
+  await expect(renewal).rejects.toThrow("has a newer change that this node cannot verify");
+  await mesh.clock.advance(MINUTE_MS);
+  expect(mesh.serving()).toEqual(["b"]);
+});
+
 it("puts no secret into a document, event, log, audit record or plain file", async () => {
   const mesh = await AppMesh.withWiki({ password: TEST_PASSWORD });
   await mesh.backUp();

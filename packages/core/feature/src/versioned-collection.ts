@@ -1,5 +1,5 @@
 import type { Collection, CollectionDefinition } from "@pi-controller/document";
-import { type CallContext, requireRevision } from "@pi-controller/procedures";
+import type { CallContext } from "@pi-controller/procedures";
 import { Reconciler, SerialQueue, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type SignatureProblem } from "@pi-controller/schema";
 import type { Conflict } from "./conflicts.ts";
@@ -179,24 +179,6 @@ export class VersionedCollection<Stored extends Versioned> implements Service, S
   #latestVersion(key: string, maxUnverified: number): number {
     const claimed = Math.min(this.#published(key)?.version ?? 0, maxUnverified);
     return Math.max(this.#options.copy.get(key)?.version ?? 0, claimed);
-  }
-
-  /** For entity tags. It changes only with the settings. It is `none` if the resource does not exist. */
-  revisionOf(key: string): string {
-    const own = this.#options.copy.get(key);
-    return own === undefined ? "none" : this.revisionWith(own);
-  }
-
-  /** The revision that a resource has once this record is in effect. It ignores the version, which every save raises. */
-  revisionWith(record: Stored): string {
-    const { digestOf, isDeletion } = this.#options;
-    if (isDeletion(record)) return "none";
-    return digestOf({ ...record, version: 0 }).slice(0, 16);
-  }
-
-  /** See the function `requireRevision`. */
-  requireRevision(key: string, subject: string, call: Pick<CallContext, "ifMatch">): void {
-    requireRevision(this.revisionOf(key), subject, call);
   }
 
   /** Verifies a record's signature, once for each state of users and members. @returns undefined if it is valid */

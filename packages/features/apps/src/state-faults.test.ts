@@ -50,7 +50,6 @@ it("restores without the kit after the app's node has lost its password", async 
 });
 
 it.each([
-  ["records", "a"],
   ["copies", "a"],
   ["repositories", "a"],
   ["passwords", "c"],

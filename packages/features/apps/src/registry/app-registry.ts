@@ -42,6 +42,7 @@ export class AppRegistry {
   readonly #changes: Emitter<void>;
   /** By name. */
   readonly #records = new Map<string, AppRecord>();
+  /** Every request asks for them. */
   #hosts: readonly string[] = [];
   /** The highest version signed here. An operation's records are signed long before they are published. */
   #lastSigned = 0;

@@ -1,6 +1,7 @@
 // What a feature tells the store about a kind, besides its declaration. Types only.
 import type { CallContext, Requester } from "@pi-controller/procedures";
 import type { BackupPart, PartRestoreRequest } from "../backup.ts";
+import type { Conflict } from "../conflicts.ts";
 import type { FeatureContext } from "../index.ts";
 import type { Candidate, KeptSecret, Placement, SecretsContext } from "../secrets/index.ts";
 import type { RequiredRights, SignedRecordSource } from "../signatures.ts";
@@ -197,8 +198,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   readonly references?: readonly Reference[];
   /** Identifies the kind among conflicts and signed records. By default the noun, with hyphens. */
   readonly recordKind?: string;
-  /** See `Conflict.note` and `Conflict.needsPassword`. */
-  readonly conflicts?: { readonly note?: string; readonly needsPassword?: true };
+  /** By default, the right to save a resource also shows its conflicts. */
+  readonly conflicts?: Partial<Pick<Conflict, "needsPassword" | "note" | "right">>;
   /** Changes to the standard backup part, or false if backups leave the kind out. */
   readonly backup?: BackupOptions<Spec> | false;
   readonly formerly?: Formerly;

@@ -196,8 +196,7 @@ export class EditLog implements Service {
     if (known?.view === trust.view) return known.problem;
     const { digest, signature } = edit;
     const rights = this.#options.rightsOf(edit);
-    // An old record may have been signed again by somebody else.
-    const authorName = isFormer(edit) ? undefined : edit.changedBy;
+    const authorName = isFormer(edit) ? edit.authorName : edit.changedBy;
     const problem = rights
       ? signatures.problemOf({ authorName, digest, rights, signature })
       : Promise.resolve("invalid" as const);

@@ -54,6 +54,8 @@ export interface Edit extends Omit<EditText, "kind" | "lineage" | "node" | "pare
   readonly parent?: string | null | undefined;
   /** Set for an old record, of which the signer needed other rights than today's. */
   readonly rights?: RequiredRights | undefined;
+  /** Set for an old record that only this user may have signed. Others may have been signed again by anybody. */
+  readonly authorName?: string | undefined;
 }
 
 /** Port: reads the records that one collection had before this store. See `migrations.ts`. */

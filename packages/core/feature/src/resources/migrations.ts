@@ -10,7 +10,7 @@ import type { OwnEdits } from "./own-edits.ts";
 
 /** What an old record says. Everything but its lineage must follow from what `digest` covers. */
 export interface FormerEdit
-  extends Pick<Edit, "content" | "digest" | "holders" | "name" | "parent" | "rights">,
+  extends Pick<Edit, "authorName" | "content" | "digest" | "holders" | "name" | "parent" | "rights">,
     Partial<Pick<Edit, "changedAt" | "changedBy" | "part" | "revision">> {
   /** Its key in its collection, if that is not its name. */
   readonly key?: string;

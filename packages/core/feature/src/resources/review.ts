@@ -92,7 +92,6 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
   const alike = () =>
     store.log.headsOf(lost).filter((head) => head !== winner && hasSameOutcome(store, head, lost));
   return {
-    ...store.behaviour.conflicts,
     ...(store.kind.needsPassword === true && spec !== undefined && { needsPassword: true }),
     kind: store.recordKind,
     key: `${lost.digest} ${winner.digest}`,
@@ -101,6 +100,7 @@ function conflictOf<Spec extends object>(store: Store<Spec>, lost: Edit, winner:
     page: store.pageOf(store.nameOfId(winner.id)),
     // Only those who may edit a resource need to know, and a right to delete it does not show its content.
     right: firstOf(store.rightsOf(deletes(store, lost) ? winner : lost)),
+    ...store.behaviour.conflicts,
     ...(typeof adapted === "string"
       ? { remedy: adapted, restore: undefined }
       : {

@@ -9,7 +9,7 @@ import { backgroundService, type Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { type JobAttachments, jobAttachments } from "./attachments.ts";
 import { jobsBackupPart } from "./backup-part.ts";
-import { withClusterJobs } from "./cluster/index.ts";
+import { requireNotInCluster, withClusterJobs } from "./cluster/index.ts";
 import { clusterTheftWatch } from "./cluster/theft-watch.ts";
 import { directoriesFeature } from "./directories/feature.ts";
 import { inputCopies } from "./files/input-copies.ts";
@@ -64,6 +64,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   const pins = new JobPins(ports.pins, runner);
   const directories = directoriesFeature(context);
   const oldCopy = oldCopyWatch(context);
+  const inClusters = { ...context, clusters: ports.clusters };
   const resources: JobResources = jobResources(context, () => loader);
   const loader: SchedulerLoader = new SchedulerLoader(context, {
     databasePath: join(directory, "jobs.db"),
@@ -75,6 +76,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       locks: ports.locks,
       oldCopy,
       pins,
+      requireNotInCluster: (name, call) => requireNotInCluster(inClusters, name, call),
       runner,
       texts: new TextFiles(join(directory, "texts")),
       unrestoredDirectories: () => ports.unrestoredNames("job-directories"),
@@ -103,7 +105,6 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
   const spareSandbox = backgroundService("spare sandbox", (subscriptions) =>
     subscriptions.add(() => stopping.abort()),
   );
-  const inClusters = { ...context, clusters: ports.clusters };
   const pinSockets = { name: "job pins", start: async () => undefined, stop: () => pins.stop() };
 
   return withResources<Omit<JobsFeature, keyof Feature>>([resources], {

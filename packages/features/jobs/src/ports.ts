@@ -126,3 +126,6 @@ export interface TextsPort {
   /** @param needed called once no `add` is under way */
   removeExcept(needed: () => ReadonlySet<string | undefined>): Promise<void>;
 }
+
+/** @throws MeshError if a schedule or service may not have this name */
+export type NameCheck = (name: string, call: CallContext) => Promise<void>;

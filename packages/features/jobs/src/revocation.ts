@@ -39,13 +39,19 @@ export function demandTriggerable(context: Context, schedule: AcceptedJob): void
   if (untrustedAuthor !== undefined) throw needsTakeover(id, untrustedAuthor);
 }
 
+/** A paused job of an earlier release can name any submitter. */
+export function signerNameOf({ evidence }: Context, { signed, submittedBy }: AcceptedJob): string {
+  return evidence.recallIntent(signed.signature).signer?.userName ?? submittedBy;
+}
+
 /** The other user who has written a job, if it is suspended or its role exceeds their rights. */
 export function untrustedAuthorOf(context: Context, job: AcceptedJob, caller: Requester): string | undefined {
   const { role } = job.spec;
   const { holdsRole } = context.evidence.recallIntent(job.signed.signature);
   const wouldGain = suspensionOf(context, job) !== undefined || (role !== undefined && !holdsRole(role));
-  const author = job.untrustedAuthor ?? (wouldGain ? job.submittedBy : undefined);
-  return author === caller.userName ? undefined : author;
+  // The signer can put any name in `untrustedAuthor`, so that never excuses the signer.
+  const authors = [job.untrustedAuthor, wouldGain ? signerNameOf(context, job) : undefined];
+  return authors.find((author) => author !== undefined && author !== caller.userName);
 }
 
 export function needsTakeover(id: string, author: string): MeshError {

@@ -34,6 +34,7 @@ import type {
   AttachmentsPort,
   DirectoriesPort,
   LocksPort,
+  NameCheck,
   PinsPort,
   SchedulerContext,
   TextsPort,
@@ -65,6 +66,7 @@ export interface SchedulerPorts {
   /** Without it, jobs keep no files between their runs. */
   readonly directories?: DirectoriesPort | undefined;
   readonly unrestoredDirectories?: HomesComponents["unrestoredDirectories"];
+  readonly requireNotInCluster?: NameCheck | undefined;
   /** Where runs reach this node's API. Without it, jobs cannot have a role. */
   readonly apiUrl?: (() => string) | undefined;
 }

@@ -36,7 +36,8 @@ import {
 } from "../model/definition.ts";
 import { moveWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
-import type { AttachmentsPort, SchedulerContext } from "../ports.ts";
+import type { AttachmentsPort, NameCheck, SchedulerContext } from "../ports.ts";
+import { signerNameOf } from "../revocation.ts";
 import { requireRole } from "../roles/require-role.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { Audience } from "../secrets/messages.ts";
@@ -62,6 +63,7 @@ export interface SubmissionComponents
   readonly journal: Pick<Journal, "emit">;
   readonly members: Members;
   readonly peers: Pick<SchedulerRpc, "tryAsk">;
+  readonly requireNotInCluster?: NameCheck | undefined;
   readonly standing: StandingJobs;
   readonly store: JobStore;
   readonly custodian: Pick<Custodian, "direct" | "jobs">;
@@ -123,11 +125,11 @@ export class Submissions {
   async followTimeZone(timeZone: string, call: CallContext): Promise<void> {
     const { logger, standing, store } = this.#components;
     for (const job of store.standingJobs()) {
-      const isOwn = job.submittedBy === call.requester.userName;
+      const isOwn = signerNameOf(this.#components, job) === call.requester.userName;
       if (!isOwn || job.spec.schedule?.timeZone === timeZone || !standing.followsZone(job.id)) continue;
       try {
-        // A new signature would start a suspended job.
-        if (await standing.isSignatureValid(job))
+        // A new signature would start a suspended job, or undo a deletion that this node has missed.
+        if (!standing.isContested(job.id) && (await standing.isSignatureValid(job)))
           this.#announce(await standing.revise({ ...job, spec: jobInTimeZone(job.spec, timeZone) }, call));
       } catch (error) {
         logger.warn({ error, job: job.id }, "Could not save a schedule's time zone");
@@ -203,10 +205,17 @@ export class Submissions {
     return revised;
   }
 
-  /** Saves an earlier revision of a schedule or service, or deletes it; see `Behaviour.saveAgain`. */
+  /** Saves an earlier revision of a schedule or service, or deletes it; see `Behaviour.saveAgain`. @throws MeshError as `submit` */
   async restore(name: string, earlier: StandingJob | undefined, call: CallContext): Promise<void> {
-    const { standing } = this.#components;
-    if (earlier !== undefined) await this.#fetchInputs(standing.programs.filled(earlier).spec);
+    const { requireNotInCluster, standing } = this.#components;
+    demand(call.requester, RUN_JOBS);
+    if (earlier !== undefined) {
+      const { spec } = standing.programs.filled(earlier);
+      requireRole(this.#components, spec);
+      this.targetsOf(spec);
+      await requireNotInCluster?.(name, call);
+      await this.#fetchInputs(spec);
+    }
     await this.#finishChange(
       await standing.save(name, earlier, call),
       earlier ? "restored" : "deleted",

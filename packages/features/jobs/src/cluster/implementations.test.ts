@@ -18,7 +18,7 @@ import { manifest } from "../manifest.ts";
 import { sampleJob } from "../testing/sample-views.ts";
 // Imported on first use, which takes real time, during which the virtual clock would run away.
 import "./implementations.ts";
-import { withClusterJobs } from "./index.ts";
+import { requireNotInCluster, withClusterJobs } from "./index.ts";
 import { challengeOnServer, changeOnServer, type SignedRequest, submitOnServer } from "./procedures.ts";
 
 const SERVER = "node-id-server";
@@ -68,7 +68,10 @@ async function setUp() {
   const mesh = new TestMesh({
     manifests: [manifest],
     features: (context) => ({
-      jobs: { procedures: withClusterJobs(meshProcedures, { ...context, clusters }) },
+      jobs: {
+        procedures: withClusterJobs(meshProcedures, { ...context, clusters }),
+        check: (name: string, call: CallContext) => requireNotInCluster({ ...context, clusters }, name, call),
+      },
     }),
   });
   await mesh.add("agent", { name: "server", id: SERVER });
@@ -148,6 +151,14 @@ describe("a named schedule", () => {
     await submit(first);
     await expect(submit(second)).rejects.toMatchObject({ code: "FAILED_PRECONDITION" });
     await submit(first);
+  });
+
+  it("cannot be restored in the mesh while a cluster has its name", async () => {
+    const { mesh, submit } = await setUp();
+    const check = () => mesh.run(mesh.peer("agent").features.jobs.check(id, mesh.caller()));
+    await check();
+    await submit(inCluster);
+    await expect(check()).rejects.toThrow("cannot move");
   });
 
   it("can be created in the mesh while a cluster is unreachable", async () => {

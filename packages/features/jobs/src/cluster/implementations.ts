@@ -222,6 +222,16 @@ function unlessUnknown(error: unknown): undefined {
   throw error;
 }
 
+/** @throws MeshError as `refuseMove` */
+export async function refuseMoveToMesh(
+  components: ClusterJobsComponents,
+  name: string,
+  call: CallContext,
+): Promise<void> {
+  const { found } = await findInClusters(components, name, call);
+  refuseMove(name, undefined, { inClusters: found, isInMesh: false });
+}
+
 /** The result of looking up a name in the mesh, and in the clusters that answered. */
 interface NameSearch {
   /** Whether a schedule or service on the mesh's nodes has it. */

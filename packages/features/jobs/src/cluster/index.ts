@@ -1,5 +1,5 @@
 // Jobs whose placement is a cluster. They are stored in Kubernetes alone, as a Job or CronJob, and the scheduler never sees them.
-import type { Implementation } from "@pi-controller/procedures";
+import type { CallContext, Implementation } from "@pi-controller/procedures";
 import * as contract from "../contract/jobs.ts";
 import type { ClusterJobsComponents } from "./implementations.ts";
 import { serverDefinitions } from "./procedures.ts";
@@ -46,4 +46,14 @@ export function withClusterJobs(
     ...mesh.map((each) => (ROUTED.has(each.definition) ? { ...each, ...lazily(each.definition) } : each)),
     ...serverDefinitions.map(lazily),
   ];
+}
+
+/** For a schedule or service that returns to the mesh's nodes without a submission. @throws MeshError as `refuseMove` */
+export async function requireNotInCluster(
+  components: ClusterJobsComponents,
+  name: string,
+  call: CallContext,
+): Promise<void> {
+  if (components.clusters.names().length === 0) return;
+  await (await import("./implementations.ts")).refuseMoveToMesh(components, name, call);
 }

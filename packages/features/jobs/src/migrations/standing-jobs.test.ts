@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from "vitest";
 import * as z from "zod";
-import { jobSpecSchema, pauseJob } from "../contract/index.ts";
+import { jobSpecSchema, pauseJob, resumeJob } from "../contract/index.ts";
 import { openJobDatabase } from "../history/database.ts";
 import { digestOf } from "../model/definition.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
@@ -18,6 +18,7 @@ function formerService({
   revision = 1,
   state = "active",
   writer = "",
+  signer = "ada",
   ...fields
 }: Record<string, unknown> = {}) {
   const spec = {
@@ -33,7 +34,7 @@ function formerService({
   });
   const lineage =
     writer === "" ? {} : { lineage: { writer, seen: { [String(writer)]: revision }, floor: 0 } };
-  return { text, signature: `ada/${digestOf(text)}`, ...lineage };
+  return { text, signature: `${String(signer)}/${digestOf(text)}`, ...lineage };
 }
 
 async function publish(record: object, name = "standing-jobs", key = id): Promise<void> {
@@ -54,6 +55,20 @@ it("runs a service of 0.4.0, until a deletion of 0.4.0 arrives", async () => {
 it("ignores a service of 0.4.0 that a member has altered", async () => {
   await publish({ ...formerService(), text: formerService({ asRoot: true }).text });
   expect(running()).toEqual([]);
+});
+
+it("ignores an active service of 0.4.0 that names another user than its signer", async () => {
+  await publish(formerService({ signer: "eve" }));
+  expect(running()).toEqual([]);
+});
+
+it("does not take a paused schedule of 0.4.0 for the own job of the user whom it names", async () => {
+  mesh.users.setRights("eve", ({ resource }) => resource !== "mesh");
+  const schedule = { service: false, schedule: { cron: "@daily" }, role: "admin" };
+  await publish(formerService({ ...schedule, signer: "eve", state: "paused" }));
+  await publish({ timeZone: "UTC" }, "zone-followers", `job/${id}`);
+  await mesh.run(mesh.scheduler("pi-a").api.submissions.followTimeZone("Asia/Tokyo", mesh.caller()));
+  await expect(mesh.call(resumeJob, { id })).rejects.toThrow("has commands from eve");
 });
 
 it("moves a long script of 0.4.0 out of the mesh document with the next edit", async () => {

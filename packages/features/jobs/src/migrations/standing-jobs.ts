@@ -6,7 +6,7 @@ import * as z from "zod";
 import type { Sql } from "../history/sql.ts";
 import { type AcceptedJob, digestOf, isStanding, parseJob, type SignedJob } from "../model/definition.ts";
 import type { SchedulerContext } from "../ports.ts";
-import { standingJobOf } from "../standing/conversion.ts";
+import { headsOf, standingJobOf } from "../standing/conversion.ts";
 
 const source = formerSource(
   "standing-jobs",
@@ -20,6 +20,7 @@ const source = formerSource(
       lineage,
       changedAt: new Date(job.submittedAtMs).toISOString(),
       changedBy: job.submittedBy,
+      authorName: job.state === "active" ? job.submittedBy : undefined,
       content: job.state === "deleted" ? null : standingJobOf(job),
       digest: digestOf(signed.text),
       signature: signed.signature,
@@ -42,12 +43,16 @@ export function hasFollowedZone(
 
 /** The job database was the node's verified copy. Only the scheduler may open it, because it has to notice any damage first. */
 export function importStoredJobs(sql: Sql, log: AnyStore["log"]): void {
-  const rows = sql.all<{ lineage: string | null; signature: string; text: string }>(
-    "SELECT text, signature, lineage FROM jobs WHERE expires_ms IS NULL AND edit IS NULL",
+  const rows = sql.all<{ id: string; lineage: string | null; signature: string; text: string }>(
+    "SELECT id, text, signature, lineage FROM jobs WHERE expires_ms IS NULL AND edit IS NULL",
   );
-  const records = rows.map(({ lineage, ...signed }) => ({
+  // A row keeps its form until the job's next edit, but is imported only once.
+  const missing = rows.filter(
+    ({ id, text }) => !headsOf({ log }, id).some(({ digest }) => digest === digestOf(text)),
+  );
+  const records = missing.map(({ lineage, signature, text }) => ({
     source: source.collection,
-    former: { ...signed, ...(lineage !== null && { lineage: parseJson(lineage) }) },
+    former: { text, signature, ...(lineage !== null && { lineage: parseJson(lineage) }) },
   }));
   log.receiveTrusted(records.flatMap((record) => log.decode(record) ?? []));
 }

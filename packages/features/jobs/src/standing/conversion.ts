@@ -1,8 +1,13 @@
 // Converts between a schedule or service in the resource store, and the form in which all jobs are run. Pure.
-import { type Edit, editDigestOf } from "@pi-controller/feature/resources";
+import { type AnyStore, type Edit, editDigestOf } from "@pi-controller/feature/resources";
 import type { StandingJob } from "../contract/resource.ts";
 import { jobSpecSchema } from "../contract/spec.ts";
 import { type AcceptedJob, digestOf, isStanding, type JobDefinition } from "../model/definition.ts";
+
+/** With the winner first. */
+export function headsOf({ log }: Pick<AnyStore, "log">, id: string): Edit[] {
+  return [...log.partsOf(id).values()].flat();
+}
 
 export function standingJobOf(job: JobDefinition): StandingJob {
   const { correlationId, id, secrets, spec, state, untrustedAuthor } = job;

@@ -1,9 +1,9 @@
 // What the resource store has to know about schedules and services. It is loaded before the scheduler.
 import type { SignedRecord } from "@pi-controller/feature";
 import { type Edit, type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError, type SignatureProblem } from "@pi-controller/schema";
-import { RUN_JOBS } from "../contract/jobs.ts";
+import { READ_JOB_CONTENTS, RUN_JOBS } from "../contract/jobs.ts";
 import { jobResource, type StandingJob } from "../contract/resource.ts";
 import { isSensorJob } from "../contract/sensor-jobs.ts";
 import { REVOKED } from "../contract/views.ts";
@@ -41,6 +41,7 @@ export function jobResources(context: Context & ResourceContext, loader: () => L
     restorable: (job) => whyNotRestorable(store, filled(job)) ?? job,
     checkAuthor: (edit, call) => demandNoGain(context, store, { call, edit }),
     saveAgain: async (name, job, call) => (await loader().load()).api.submissions.restore(name, job, call),
+    conflicts: { right: READ_JOB_CONTENTS },
     signedRecords: (standard) => ({
       ...standard,
       list: async () => withJobRules(context, store, await standard.list()),
@@ -50,11 +51,6 @@ export function jobResources(context: Context & ResourceContext, loader: () => L
     formerly: formerJobs,
   });
   return store;
-}
-
-/** With the winner first. */
-export function headsOf({ log }: JobResources, id: string): Edit[] {
-  return [...log.partsOf(id).values()].flat();
 }
 
 /** Leaves out the command, which needs another right to read and may contain a secret. */
@@ -94,14 +90,23 @@ async function demandNoGain(
   store: JobResources,
   { call, edit }: { readonly call: CallContext; readonly edit: Edit },
 ): Promise<void> {
+  const { requester } = call;
+  // The answer to an undo has the commands too.
+  demand(requester, READ_JOB_CONTENTS);
   const job = jobOf(edit, store.specWith(edit));
-  const needsResume = job.state === "deleted" || job.untrustedAuthor !== undefined;
-  if (needsResume || job.submittedBy === call.requester.userName) return;
-  const isInDoubt = job.spec.role !== undefined && (await store.log.problemOf(edit)) !== undefined;
-  if (!isInDoubt && untrustedAuthorOf(context, job, call.requester) === undefined) return;
+  const { id, spec, state, submittedBy, untrustedAuthor = requester.userName } = job;
+  const stillNeedsTakeover = state === "paused" && untrustedAuthor !== requester.userName;
+  if (state === "deleted" || stillNeedsTakeover) return;
+  // Such an edit may be in the caller's own name.
+  const isInDoubt =
+    theftOf(context, job) !== undefined ||
+    (spec.role !== undefined && (await store.log.problemOf(edit)) !== undefined);
+  const author = untrustedAuthorOf(context, job, requester);
+  if (!isInDoubt && author === undefined) return;
+  const fault = isInDoubt ? `has no valid signature from ${submittedBy}` : `has commands from ${author}`;
   throw new MeshError(
     "FAILED_PRECONDITION",
-    `That revision of ${job.id} has commands from ${job.submittedBy}, and would gain your rights. Read it, and submit the job yourself`,
+    `That revision of ${id} ${fault}, and would gain your rights. Read it, and submit the job yourself`,
     { manual: "guides/jobs#what-the-job-may-do" },
   );
 }
@@ -125,6 +130,7 @@ function withJobRules(
       problem: record.problem ?? ownProblem(context, job),
       isInEffect: job.state !== "active" || !isStopped,
       wasVerified: true,
+      keep: (call) => (store.isContested(job.id) ? refuseContested(job.id) : record.keep(call)),
     };
   });
 }
@@ -135,6 +141,14 @@ function ownProblem(context: Context, job: AcceptedJob): SignatureProblem | unde
   if (theft !== undefined) return theft === REVOKED ? "node-removed" : "user-removed";
   // A paused job counts, because rules can run it.
   return hasLostRole(context, job) ? "credential-unknown" : undefined;
+}
+
+/** A renewal would undo a deletion, pause or change that this node has missed. */
+async function refuseContested(name: string): Promise<void> {
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    `The job ${name} has a newer revision that this node has not accepted. Renew or remove that one first`,
+  );
 }
 
 /** A description does not show what a job would run. */

@@ -52,6 +52,20 @@ it("does not bring back a job that was deleted before its renewal", async () => 
   expect(await mesh.signedRecords()).toMatchObject([{ description: "Deletion of the job task" }]);
 });
 
+it("refuses to renew a job over a deletion that this node has missed", async () => {
+  const { admin, forge, mesh } = await createMesh();
+  await forge({ content: null });
+  const [stored] = await mesh.signedRecords();
+  await expect(stored?.keep(admin)).rejects.toThrow("newer revision");
+});
+
+it("does not change a schedule's time zone over a deletion that this node has missed", async () => {
+  const { forge, mesh } = await createMesh();
+  await forge({ content: null });
+  await mesh.run(mesh.scheduler("pi-a").api.submissions.followTimeZone("Asia/Tokyo", mesh.caller()));
+  expect((await mesh.job(id)).schedule).toMatchObject({ timeZone: "UTC" });
+});
+
 it("refuses to sign a revision that this node has never verified", async () => {
   const { admin, forge } = await createMesh();
   const forged = await forge({});

@@ -10,8 +10,8 @@ import { hasFollowedZone } from "../migrations/standing-jobs.ts";
 import { type AcceptedJob, parseJob } from "../model/definition.ts";
 import type { SchedulerContext } from "../ports.ts";
 import { hasLostRole, suspensionOf } from "../revocation.ts";
-import { jobOf, standingJobOf } from "./conversion.ts";
-import { headsOf, type JobResources } from "./kind.ts";
+import { headsOf, jobOf, standingJobOf } from "./conversion.ts";
+import type { JobResources } from "./kind.ts";
 import { Programs, type ProgramsComponents } from "./programs.ts";
 
 /** A revision may wait for long, and each attempt can ask other nodes. */
@@ -64,6 +64,11 @@ export class StandingJobs {
   /** For entity tags. */
   revisionOf(name: string): string {
     return this.#components.resources.revisionOf(name);
+  }
+
+  /** See `ResourceStore.isContested`. */
+  isContested(name: string): boolean {
+    return this.#components.resources.isContested(name);
   }
 
   /** Whether a job is a schedule that follows the mesh's time zone. */

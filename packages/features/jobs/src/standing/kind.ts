@@ -130,7 +130,6 @@ function withJobRules(
       problem: record.problem ?? ownProblem(context, job),
       isInEffect: job.state !== "active" || !isStopped,
       wasVerified: true,
-      keep: (call) => (store.isContested(job.id) ? refuseContested(job.id) : record.keep(call)),
     };
   });
 }
@@ -141,14 +140,6 @@ function ownProblem(context: Context, job: AcceptedJob): SignatureProblem | unde
   if (theft !== undefined) return theft === REVOKED ? "node-removed" : "user-removed";
   // A paused job counts, because rules can run it.
   return hasLostRole(context, job) ? "credential-unknown" : undefined;
-}
-
-/** A renewal would undo a deletion, pause or change that this node has missed. */
-async function refuseContested(name: string): Promise<void> {
-  throw new MeshError(
-    "FAILED_PRECONDITION",
-    `The job ${name} has a newer revision that this node has not accepted. Renew or remove that one first`,
-  );
 }
 
 /** A description does not show what a job would run. */

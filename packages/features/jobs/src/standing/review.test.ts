@@ -56,7 +56,7 @@ it("refuses to renew a job over a deletion that this node has missed", async () 
   const { admin, forge, mesh } = await createMesh();
   await forge({ content: null });
   const [stored] = await mesh.signedRecords();
-  await expect(stored?.keep(admin)).rejects.toThrow("newer revision");
+  await expect(stored?.keep(admin)).rejects.toThrow("newer change");
 });
 
 it("does not change a schedule's time zone over a deletion that this node has missed", async () => {

@@ -170,6 +170,11 @@ export class EditLog implements Service {
     return [...new Map(edits.map((edit) => [edit.digest, edit])).values()];
   }
 
+  /** The document's edits that this node has not accepted, including those that it has yet to verify. */
+  unaccepted(): Edit[] {
+    return this.#newAmong([...this.#unsettled].flatMap((id) => this.#publishedOf(id)));
+  }
+
   /** @param records JSON */
   decodeAll(records: readonly string[]): Edit[] {
     return records.flatMap((text) => {
@@ -208,8 +213,7 @@ export class EditLog implements Service {
   async adopt(): Promise<void> {
     const valid: Edit[] = [];
     const unverified: Edit[] = [];
-    const arrived = this.#newAmong([...this.#unsettled].flatMap((id) => this.#publishedOf(id)));
-    for (const edit of arrived) ((await this.#isValid(edit)) ? valid : unverified).push(edit);
+    for (const edit of this.unaccepted()) ((await this.#isValid(edit)) ? valid : unverified).push(edit);
     this.#accept(valid);
     const before = this.#unverified;
     this.#unverified = unverified;

@@ -46,6 +46,8 @@ export interface Attempt<Spec> {
   readonly failed: readonly Wanted<Spec>[];
   /** Stores the result of a first step, so that the node knows it as its own work if a later step fails. */
   noteResult(this: void, result: string | null): Promise<void>;
+  /** Asks for another attempt after a failure whose cause can end without an event. */
+  retryLater(this: void): void;
 }
 
 export interface NodeBehaviour<Spec> {

@@ -71,8 +71,8 @@ export function nothingChanged(nodes: ResourceContext["nodes"], absent: NodeId):
   return `${nodes.nameOf(absent)} is ${nodes.isAlive(absent) ? "not responding" : "down"}, so nothing was changed`;
 }
 
-/** Adds a sentence to the message of a `MeshError`. */
+/** Adds a sentence to the message of a `MeshError`, and keeps the original as its cause. */
 export function explained(error: unknown, sentence: string): unknown {
   if (!(error instanceof MeshError)) return error;
-  return new MeshError(error.code, `${error.message}. ${sentence}`, error.details);
+  return new MeshError(error.code, `${error.message}. ${sentence}`, { ...error.details, cause: error });
 }

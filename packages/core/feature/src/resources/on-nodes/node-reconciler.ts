@@ -166,13 +166,14 @@ export class NodeReconciler<Spec extends object> {
       this.#applied.set(id, { version: 0, digest: "", ...due.applied, result });
       return this.#applied.flush();
     };
+    const retryLater = (): void => this.#passes.retryLater();
     try {
       if (isUnreadable(due))
         throw new MeshError("UNIMPLEMENTED", `It cannot read this ${store.kind.noun}: upgrade it first`);
-      const result = await behaviour.apply(due, { failed, noteResult });
+      const result = await behaviour.apply(due, { failed, noteResult, retryLater });
       if (result === undefined) {
         this.#unfinished.set(id, { wanted });
-        return this.#passes.retryLater();
+        return retryLater();
       }
       this.#applied.set(id, { ...stamp, lineage: edit.lineage, result });
       this.#unfinished.delete(id);
@@ -184,7 +185,7 @@ export class NodeReconciler<Spec extends object> {
         store.context.logger.error({ error: cause, id }, `Could not apply an edit of ${store.kind.kind}`);
       const error = isExpected ? cause : new MeshError("INTERNAL", "It ran into an unexpected error");
       this.#unfinished.set(id, { wanted, error });
-      if (TRANSIENT_CODES.includes(error.code)) this.#passes.retryLater();
+      if (TRANSIENT_CODES.includes(error.code)) retryLater();
     }
   }
 

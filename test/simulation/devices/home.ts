@@ -44,8 +44,7 @@ import { type Board, MeshError, type Rule, rulesAllow } from "@pi-controller/sch
 import { expect, onTestFinished, vi } from "vitest";
 import type * as z from "zod";
 import { diskWith } from "../../../packages/features/devices/src/testing/memory-files.ts";
-// Members import these on first use, which would take real time.
-import "../../../packages/features/devices/src/changes/device-changes.ts";
+// Members import this on first use, which would take real time.
 import "../../../packages/features/devices/src/migrations/pending-rename.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
@@ -365,13 +364,29 @@ export class Home {
     const disk = diskWith({
       "devices.json": machine.definitionsFile,
       "device-states.json": machine.statesFile,
-      "device-changes.json": machine.deviceChangesFile,
       "device-changes-applied.json": machine.appliedDeviceChangesFile,
       "rules.json": machine.rulesFile,
       "rule-changes-applied.json": machine.appliedChangesFile,
       "snapshots.json": machine.snapshotsFile,
     });
-    const devicesContext = { ...context, evidence, state: memoryState(manifests.devices, disk, context) };
+    const ofStores = {
+      nodes: {
+        self: network.self,
+        all: () => nodes.all(),
+        nameOf: (node: string) => nodes.nameOf(node),
+        isAlive: (node: string) => !isGone(nodes, node),
+      },
+      // The store uses only `view` and `observe`.
+      trust: context.trust as never,
+      ownEdits: machine.ownEdits,
+      confirm: async () => {},
+    };
+    const devicesContext = {
+      ...context,
+      ...ofStores,
+      evidence,
+      state: memoryState(manifests.devices, disk, context),
+    };
     const devices = devicesFeature(devicesContext, {
       broker: async () => this.broker.portFor(clock),
       commands: () => this.commands?.() ?? Promise.reject(new MeshError("UNAVAILABLE", "There are no jobs")),
@@ -403,21 +418,11 @@ export class Home {
         ? { ...recalled, signer: undefined }
         : recalled;
     };
-    const knownNodes = {
-      self: network.self,
-      all: () => nodes.all(),
-      nameOf: (node: string) => nodes.nameOf(node),
-      isAlive: (node: string) => !isGone(nodes, node),
-    };
     const rules: RulesFeature = rulesFeature(
       {
         ...context,
-        nodes: knownNodes,
+        ...ofStores,
         state: memoryState(manifests.rules, disk, context),
-        // The store uses only `view` and `observe`.
-        trust: context.trust as never,
-        ownEdits: machine.ownEdits,
-        confirm: async () => {},
         evidence: { ...evidence, recallIntent },
         observePlace: () => () => {},
       },

@@ -2,7 +2,7 @@
 import { cancelDeviceChange, type Device, getDevice, updateDevice } from "@pi-controller/devices/contract";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
 import { expectToRunOnceUnblocked, GONE_MS, homeWithBlockedPump, watchExposure } from "./moves.ts";
 
@@ -12,6 +12,9 @@ const move: Command = (home, context) =>
   home.mesh
     .peer(0)
     .procedures.call(updateDevice, { name: "pump", node: nodeIdOf(2), allowPending: true }, context);
+
+/** A move first asks its two nodes, and then signs. */
+const AFTER_SIGNING = 3;
 
 async function homeWithDependents(): Promise<Home> {
   const home = await homeWithBlockedPump(1);
@@ -63,8 +66,10 @@ it("repeating a move finishes it, at whichever step it was interrupted", async (
     const isListed = (await home.problems()).some((problem) => problem.remedy?.includes(remedy));
     const last = await home.rule("water");
     const isDone = last.runsOn === nodeIdOf(node) && last.keep?.[0]?.device === name;
+    const { duplicates, node: holder } = await home.call(getDevice, { name });
+    const isHalfDone = holder === nodeIdOf(node) && !isDone;
     const { warnings } = await home.finish(move(home, contextOf()));
-    expect([isListed, warnings, lapses.flat()], `step ${step}`).toEqual([!isDone, undefined, []]);
+    expect([isListed, duplicates, warnings, lapses.flat()], `step ${step}`).toEqual([isHalfDone, undefined, undefined, []]);
     expect(await runsOnceUnblocked(home, name), `step ${step}`).toEqual({
       node: nodeIdOf(node),
       protection: { rules: ["dry-run"], blocks: [] },
@@ -82,19 +87,48 @@ it("warns that a plug is off when it finishes the plug's move", async () => {
   await home.add("dry", { kind: "switch", virtual: true }, 1);
   await home.addRule("dry-run", { while: { device: "dry", is: "on" }, block: ["pump"] });
   await home.set("pump", "on");
-  await killAtStep(home, move, 2);
+  await killAtStep(home, move, AFTER_SIGNING);
   const { warnings } = await home.finish(move(home, contextOf()));
   await home.run(GONE_MS);
   expect([plug.isOn, warnings]).toEqual([false, [expect.stringContaining("Switch it on")]]);
 });
 
-it("does not finish a move by deleting a copy that has tripped since", async () => {
-  const home = await homeWithBlockedPump(1);
-  await home.call(updateDevice, { name: "pump", maxOnSeconds: 5, afterMaxOn: "trip" });
-  await killAtStep(home, move, 1);
-  await home.set("dry", "off");
-  await home.run(GONE_MS);
-  await expect(home.finish(move(home, contextOf()))).rejects.toThrow("reset it there first");
+describe("a move that its new node refuses while the user's node is dead", () => {
+  async function refusedMove(): Promise<Home> {
+    const home = await homeWithBlockedPump(1);
+    await home.call(updateDevice, { name: "pump", maxOnSeconds: 5, afterMaxOn: "trip" });
+    home.machine(2).definitionsFile.isFull = true;
+    await killAtStep(home, move, AFTER_SIGNING);
+    return home;
+  }
+
+  it("leaves the device running on its old node, and is listed", async () => {
+    const home = await refusedMove();
+    await expectToRunOnceUnblocked(home, "pump");
+    expect(await home.problems()).toMatchObject([{ title: "The device pump has a change that failed" }]);
+  });
+
+  it("can be cancelled", async () => {
+    const home = await refusedMove();
+    await home.call(cancelDeviceChange, { name: "pump" });
+    home.machine(2).definitionsFile.isFull = false;
+    await home.run(GONE_MS);
+    const { duplicates, node } = await home.call(getDevice, { name: "pump" });
+    expect([node, duplicates, await home.problems()]).toEqual([nodeIdOf(1), undefined, []]);
+  });
+
+  it("does not later delete a copy that has tripped since", async () => {
+    const home = await refusedMove();
+    await home.set("dry", "off");
+    await home.run(GONE_MS);
+    home.machine(2).definitionsFile.isFull = false;
+    await home.run(GONE_MS);
+    const { pending, state } = await home.call(getDevice, { name: "pump", node: nodeIdOf(1) });
+    expect([state.protection?.trip?.cause, pending?.problem]).toEqual([
+      "time-limit",
+      expect.stringContaining("reset it there first"),
+    ]);
+  });
 });
 
 it("repeating a pending move finishes it, at whichever step it was interrupted", async () => {
@@ -135,14 +169,4 @@ it("brings the rules of a stranded device along, at whichever step its move was 
     await expectToRunOnceUnblocked(home, "pump");
   }
   expect(step).toBeGreaterThan(3);
-});
-
-it("cancels a pending move that was interrupted before the device had left", async () => {
-  const home = await homeWithBlockedPump(1);
-  home.kill(2);
-  await home.run(GONE_MS);
-  const isTwice = async () => (await home.call(getDevice, { name: "pump" })).duplicates !== undefined;
-  for (let step = 1; !(await isTwice()); step++) expect(await killAtStep(home, move, step)).toBe(true);
-  await home.call(cancelDeviceChange, { name: "pump" });
-  expect([await isTwice(), (await home.state("pump")).status]).toEqual([false, "ok"]);
 });

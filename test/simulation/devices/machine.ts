@@ -9,7 +9,6 @@ export interface Machine {
   readonly rulesFile: MemoryFile;
   readonly ownEdits: MemoryEdits;
   readonly appliedChangesFile: MemoryFile;
-  readonly deviceChangesFile: MemoryFile;
   readonly appliedDeviceChangesFile: MemoryFile;
   /** The levels in its config.txt, as JSON. */
   readonly bootLevelsFile: MemoryFile;
@@ -26,7 +25,6 @@ export function newMachine(): Machine {
     rulesFile: new MemoryFile(),
     ownEdits: new MemoryEdits(),
     appliedChangesFile: new MemoryFile(),
-    deviceChangesFile: new MemoryFile(),
     appliedDeviceChangesFile: new MemoryFile(),
     bootLevelsFile: new MemoryFile(),
     bootId: "first",

@@ -1,6 +1,6 @@
 // Moving devices, and changes that wait for a node, with real pins and rules.
 import { createDevice, deleteDevice, getDevice, updateDevice } from "@pi-controller/devices/contract";
-import { nodeIdOf } from "@pi-controller/pins/testing";
+import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { createRule, listRules } from "@pi-controller/rules/contract";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
@@ -92,6 +92,65 @@ describe("a moved output", () => {
       values: { on: 1 },
       protection: { rules: ["airing"] },
     });
+  });
+});
+
+describe("a move", () => {
+  async function placesOf(home: Home): Promise<string[]> {
+    await home.run(GONE_MS);
+    const { duplicates = [], node } = await home.call(getDevice, { name: "pump" });
+    return [node, ...duplicates];
+  }
+
+  it.each([
+    ["new", 2],
+    ["old", 1],
+  ])("changes nothing if the card of its %s node is full", async (_which, node) => {
+    const home = await homeWithBlockedPump(1);
+    const lapses = [watchExposure(home, 1), watchExposure(home, 2)];
+    home.machine(node).definitionsFile.isFull = true;
+    await expect(move(home, "pump", 2)).rejects.toMatchObject({
+      code: "RESOURCE_EXHAUSTED",
+      message: expect.not.stringContaining("pending"),
+    });
+    home.machine(node).definitionsFile.isFull = false;
+    expect([await placesOf(home), await home.problems(), lapses.flat()]).toEqual([[nodeIdOf(1)], [], []]);
+    await expectToRunOnceUnblocked(home, "pump");
+  });
+
+  it("never leaves the device out of a node's list", async () => {
+    const home = await homeWithBlockedPump(1);
+    const lacking: number[] = [];
+    for (const node of [0, 1, 2])
+      home.directory(node).observe(() => {
+        if (home.directory(node).get("pump") === undefined) lacking.push(node);
+      });
+    await move(home, "pump", 2);
+    expect([await placesOf(home), lacking]).toEqual([[nodeIdOf(2)], []]);
+  });
+
+  it.each([0, 2])("leaves one device if node %i is asked for another move at once", async (at) => {
+    const home = await Home.start(3);
+    await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+    const moveTo = (node: number, from: number) =>
+      home.mesh.peer(from).procedures.call(updateDevice, { name: "pump", node: nodeIdOf(node) }, contextOf());
+    await home.finish(Promise.allSettled([moveTo(2, 0), moveTo(0, at)]));
+    expect(await placesOf(home)).toHaveLength(1);
+  });
+
+  it("that has lost to one on the other side of a split leaves one device, and is listed", async () => {
+    const home = await homeWithBlockedPump(1);
+    const lapses = [0, 2].map((node) => watchExposure(home, node));
+    home.kill(1);
+    home.mesh.hub.partition([[nodeIdOf(0)], [nodeIdOf(2)]]);
+    await home.run(GONE_MS);
+    await move(home, "pump", 0);
+    await home.run(1_000);
+    await home.call(updateDevice, { name: "pump", node: nodeIdOf(2) }, { at: 2 });
+    home.mesh.hub.healAll();
+    await home.mesh.connectAll();
+    expect([await placesOf(home), lapses.flat()]).toEqual([[nodeIdOf(2)], []]);
+    expect(await home.feature().conflicts?.()).toMatchObject([{ lost: { content: { gpio: 17 } } }]);
   });
 });
 

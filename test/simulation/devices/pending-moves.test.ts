@@ -11,13 +11,16 @@ import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { createRule, listRules } from "@pi-controller/rules/contract";
 import { DAY_MS } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
-import { describe, expect, it } from "vitest";
-import { digestOf, fingerprintOfName } from "../../../packages/features/devices/src/changes/change.ts";
+import { describe, expect, it, vi } from "vitest";
+import * as z from "zod";
+import { ABSENT, fingerprintOf, fingerprintOfName } from "../../../packages/features/devices/src/changes/change.ts";
+import { keyOnNode } from "../../../packages/features/devices/src/changes/resource.ts";
 import {
-  changesCollection,
-  devicesCollection,
-  keyOfChange,
-} from "../../../packages/features/devices/src/records.ts";
+  digestOfFormer,
+  FORMER_CHANGES,
+  type FormerChange,
+} from "../../../packages/features/devices/src/migrations/changes.ts";
+import { devicesCollection } from "../../../packages/features/devices/src/records.ts";
 import { Home } from "./home.ts";
 import {
   expectToRunOnceUnblocked,
@@ -65,6 +68,15 @@ async function cutOff(home: Home, node: number): Promise<Return> {
   };
 }
 
+async function plantOldChange(home: Home, change: Omit<FormerChange, "signature">): Promise<void> {
+  const signature = await contextOf().signIntent(digestOfFormer(change), DAY_MS);
+  const records = home.mesh
+    .peer(0)
+    .documents.mesh.collection({ ...FORMER_CHANGES, schema: z.looseObject({}) });
+  await home.finish(records.put(keyOnNode(change), { ...change, signature }));
+  await home.run(1_000);
+}
+
 /** Leaves what release 0.4.0 has saved for a rename on node 1: a pending change, and rules with the new name. */
 async function plantOldRename(home: Home, from = "pump", to = "well-pump"): Promise<void> {
   const [node, context] = [nodeIdOf(1), contextOf()];
@@ -83,11 +95,7 @@ async function plantOldRename(home: Home, from = "pump", to = "well-pump"): Prom
     savedAt,
     version: 1,
   };
-  const signature = await context.signIntent(digestOf(change), DAY_MS);
-  await home.finish(
-    documents.mesh.collection(changesCollection).put(keyOfChange(change), { ...change, signature }),
-  );
-  await home.run(1_000);
+  await plantOldChange(home, change);
   await home.finish(home.rules().follow({ devices: [to], renaming: { from, to } }, context));
 }
 
@@ -198,6 +206,78 @@ describe("a pending rename of release 0.4.0", () => {
       home.call(createDevice, { name: "pump", node: nodeIdOf(1), kind: "number", ...PENDING }),
     ).rejects.toThrow("still has a device called pump");
   });
+});
+
+describe("a move that release 0.4.0 has left pending", () => {
+  /** From node 1 to node 2, which are both off. It is a new device on one, and a deletion on the other. */
+  async function plantOldMove(): Promise<{ home: Home; returns: Return[] }> {
+    const home = await Home.start(3);
+    await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+    const returns = [await switchOff(home, 1), await switchOff(home, 2)];
+    const { documents } = home.mesh.peer(0);
+    const record = documents.node(nodeIdOf(1)).collection(devicesCollection).get("pump") ?? expect.unreachable();
+    const { channels, id, resource, settings } = record;
+    const shared = { id, name: "pump", part: "wiring" as const, savedAt: new Date(0).toISOString() };
+    await plantOldChange(home, {
+      ...shared,
+      node: nodeIdOf(2),
+      version: 1,
+      text: JSON.stringify(settings),
+      plan: { channels, resource },
+      move: JSON.stringify({ from: nodeIdOf(1), formerSettings: settings, belongings: {} }),
+      replaces: [ABSENT],
+    });
+    const replaces = [fingerprintOf(record, "wiring")];
+    await plantOldChange(home, { ...shared, node: nodeIdOf(1), version: 2, text: null, replaces });
+    return { home, returns };
+  }
+
+  it.each([
+    ["goes ahead", 2],
+    ["is cancelled", 1],
+  ])("%s", async (_outcome, node) => {
+    const { home, returns } = await plantOldMove();
+    expect((await home.call(getDevice, { name: "pump" })).pending?.change).toBe("move-in");
+    if (node === 1) await home.call(cancelDeviceChange, { name: "pump" });
+    for (const bringBack of returns) await bringBack();
+    await expectNothingPending(home);
+    expect(await home.call(getDevice, { name: "pump" })).toMatchObject({
+      node: nodeIdOf(node),
+      state: { status: "ok" },
+    });
+  });
+});
+
+it("a deletion still reaches its node after the name is given to a device on another node that is off", async () => {
+  const home = await Home.start(3);
+  await home.add("pump", { kind: "switch", gpio: 17 }, 1);
+  const returns = [await switchOff(home, 1), await switchOff(home, 2)];
+  await home.call(deleteDevice, { name: "pump", force: true });
+  await home.call(createDevice, { name: "pump", node: nodeIdOf(2), kind: "number", ...PENDING });
+  for (const bringBack of returns) await bringBack();
+  await expectNothingPending(home);
+});
+
+it("does not replace the pending change of a namesake on another node", async () => {
+  const home = await Home.start(3, { isConnected: false });
+  for (const node of [1, 2]) await home.add("pump", { kind: "switch", gpio: 17 }, node);
+  await home.mesh.connectAll();
+  for (const node of [1, 2]) await switchOff(home, node);
+  const edit = (node: number) => home.call(updateDevice, { name: "pump", node: nodeIdOf(node), gpio: 22, ...PENDING });
+  await edit(1);
+  await expect(edit(2)).rejects.toThrow("Cancel that first");
+});
+
+it("keeps the block of an output whose move is taken back before its rules are", async () => {
+  const home = await homeWithBlockedPump(1);
+  await switchOff(home, 2);
+  const bringBack = await cutOff(home, 1);
+  await moveLater(home);
+  const follow = vi.spyOn(home.rules(), "follow").mockResolvedValue([]);
+  await home.call(cancelDeviceChange, { name: "pump" });
+  follow.mockRestore();
+  home.removeNode(2);
+  expect(await bringBack()).toEqual([]);
 });
 
 it("a room that a device gets on its former node during a move is listed until it is given again", async () => {

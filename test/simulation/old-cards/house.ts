@@ -5,7 +5,6 @@ import type { Sensors } from "@pi-controller/device-model";
 import { devicesFeature } from "@pi-controller/devices";
 import { createDevice, type DeviceSettings, getDevice, setDevice } from "@pi-controller/devices/contract";
 import type { Feature } from "@pi-controller/feature";
-import { TestSignatures } from "@pi-controller/feature/testing";
 import type { PinsFeature } from "@pi-controller/pins";
 import { reservePin } from "@pi-controller/pins/contract";
 import { contextOf } from "@pi-controller/pins/testing";
@@ -186,12 +185,17 @@ interface Reboot {
 
 function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: PinsFeature): Feature[] {
   const context = parts.meshContext(manifests.rules);
+  const ofStores = {
+    ownEdits: ownEditsOn(machine),
+    confirm: async () => {},
+    signatures: signaturesBy(context.evidence),
+  };
   const devices = devicesFeature(
     {
       ...parts.meshContext(manifests.devices),
       vault: { seal: String, open: String },
       state: stateOn(machine, manifests.devices, context),
-      signatures: new TestSignatures().forNode(),
+      ...ofStores,
     },
     {
       pins: pins.local,
@@ -208,9 +212,7 @@ function homeFeatures(machine: SimulatedMachine, parts: FeatureParts, pins: Pins
     {
       ...context,
       state: stateOn(machine, manifests.rules, context),
-      ownEdits: ownEditsOn(machine),
-      confirm: async () => {},
-      signatures: signaturesBy(context.evidence),
+      ...ofStores,
     },
     { ...rulesPorts(parts), ...ports, devices: devices.directory, stopsChecked: () => pins.local.owner() },
   );

@@ -52,13 +52,17 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
     pins,
   } = components;
   const context = parts.meshContext(manifests.rules);
-  const signatures = signaturesBy(context.evidence);
+  const ofStores = {
+    ownEdits: ownEditsOn(machine),
+    confirm: async () => {},
+    signatures: signaturesBy(context.evidence),
+  };
   const timeZone = () => "Europe/Berlin";
   const devices = devicesFeature(
     {
       ...parts.meshContext(manifests.devices),
       vault: { seal: String, open: String },
-      signatures,
+      ...ofStores,
       timeZone,
       state: stateOn(machine, manifests.devices, context),
     },
@@ -76,10 +80,8 @@ export function homeFeatures(components: HomeComponents): { devices: DevicesFeat
   const rules: RulesFeature = rulesFeature(
     {
       ...context,
-      signatures,
+      ...ofStores,
       timeZone,
-      ownEdits: ownEditsOn(machine),
-      confirm: async () => {},
       state: stateOn(machine, manifests.rules, {
         ...context,
         onWritten: (name) => name === manifests.rules.stateFiles.rules.name && onRulesWritten?.(),

@@ -1,7 +1,9 @@
 import { type DeviceInfo, nodeDevicesOf } from "@pi-controller/device-model";
+import { reportsCollection } from "@pi-controller/feature/node-status";
 import { isGone } from "@pi-controller/procedures";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
+import { changeResource } from "./changes/resource.ts";
 import type { PendingChange } from "./contract/index.ts";
 import { infoOf, withPresentName } from "./device-info.ts";
 import { deletionsCollection } from "./migrations/deletions.ts";
@@ -26,6 +28,8 @@ export interface CatalogEntry {
 
 /** The devices with the same name. There are several only if the name was used twice during a partition. */
 export type Namesakes = readonly [preferred: CatalogEntry, ...duplicates: CatalogEntry[]];
+
+const changeReports = reportsCollection({ name: changeResource.kind });
 
 type Index = ReadonlyMap<string, Namesakes>;
 
@@ -97,7 +101,7 @@ export class DeviceCatalog {
   }
 
   /** The protection that a device's node has last published. */
-  protectionOf({ node, record }: CatalogEntry): StoredProtection | undefined {
+  protectionOf({ node, record }: Pick<CatalogEntry, "node" | "record">): StoredProtection | undefined {
     const published = this.#documentOf(node).collection(devicesCollection);
     // During a pending rename, the device is published under another name.
     return (published.get(record.name) ?? published.all().find(({ id }) => id === record.id))?.protection;
@@ -151,7 +155,7 @@ export class DeviceCatalog {
   }
 
   #followNodes(nodes: readonly NodeId[]): void {
-    const { documents, network } = this.#components;
+    const { network } = this.#components;
     const wanted = new Set(nodes);
     for (const [node, unsubscribe] of this.#nodeSources) {
       if (wanted.has(node)) continue;
@@ -159,10 +163,12 @@ export class DeviceCatalog {
       this.#nodeSources.delete(node);
     }
     for (const node of wanted) {
-      if (node === network.self || this.#nodeSources.has(node)) continue;
-      const devices = documents.node(node).collection(devicesCollection);
-      const unsubscribe = devices.observe(() => this.refresh());
-      this.#nodeSources.set(node, unsubscribe);
+      if (this.#nodeSources.has(node)) continue;
+      const [document, refresh] = [this.#documentOf(node), () => this.refresh()];
+      const sources = new Subscriptions();
+      sources.add(document.collection(changeReports).observe(refresh));
+      if (node !== network.self) sources.add(document.collection(devicesCollection).observe(refresh));
+      this.#nodeSources.set(node, () => sources.end());
     }
   }
 

@@ -2,13 +2,14 @@ import { type DeviceDirectory, ORIGINAL_NAMES } from "@pi-controller/device-mode
 import type { Feature } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
+import { type ResourceContext, withResources } from "@pi-controller/feature/resources";
 import { backgroundService, errorMessage, type Service } from "@pi-controller/runtime";
 import type { AcceptKeyedReport } from "@pi-controller/schema/payload";
 import type { DevicesApi } from "./api/devices-api.ts";
 import { devicesBackupPart, outputsBackupPart } from "./backup-part.ts";
 import { DeviceCatalog } from "./catalog.ts";
+import { DeviceChanges } from "./changes/device-changes.ts";
 import type { FollowerComponents } from "./changes/follower.ts";
-import { ChangesLoader } from "./changes/loader.ts";
 import { BlockTable, Demands } from "./demands.ts";
 import { MeshDirectory } from "./directory.ts";
 import { HandOver } from "./hand-over.ts";
@@ -41,7 +42,7 @@ export interface DevicesFeature extends Feature {
     list(): { readonly device: string; readonly place: FormerPlace }[];
     forget(device: string, place: FormerPlace): Promise<void>;
   };
-  readonly isLeaving: ChangesLoader["isLeaving"];
+  readonly isLeaving: DeviceChanges["isLeaving"];
   readonly forTemplates: () => Promise<TemplateDevices>;
   readonly refusalOfName: DeviceNamesPorts["refusalOfName"];
   /** See `api/node-names.ts`. */
@@ -49,7 +50,10 @@ export interface DevicesFeature extends Feature {
 }
 
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
-export function devicesFeature(given: Omit<DevicesContext, "names">, ports: DevicesPorts): DevicesFeature {
+export function devicesFeature(
+  given: Omit<DevicesContext, "names"> & ResourceContext,
+  ports: DevicesPorts,
+): DevicesFeature {
   const context = { ...given, names: ports.deviceNames ?? ORIGINAL_NAMES };
   let copiedCard: { readonly newerCopy?: NewerCopy } | undefined;
   const parts = createParts(context, ports, {
@@ -72,7 +76,7 @@ export function devicesFeature(given: Omit<DevicesContext, "names">, ports: Devi
     if (newerCopy !== undefined) await urls.revokeAll();
   }
 
-  return {
+  return withResources<DevicesFeature>([changes.store], {
     directory,
     bootLevels: {
       wanted: () => local.loaded?.bootLevels.wanted() ?? [],
@@ -94,6 +98,7 @@ export function devicesFeature(given: Omit<DevicesContext, "names">, ports: Devi
       ...urls.procedures,
       ...batchProcedures(context, ports.batches),
       discover,
+      ...changes.onNodes.procedures,
     ],
     signedRecords: [
       deletions,
@@ -101,9 +106,8 @@ export function devicesFeature(given: Omit<DevicesContext, "names">, ports: Devi
         kind: "report-url-revocation",
         list: async () => (await urls.loader.ifUsed())?.revocations.records.list() ?? [],
       },
-      { kind: "device-change", list: async () => (await changes.ifUsed())?.signedRecords() ?? [] },
     ],
-    conflicts: async () => (await changes.ifUsed())?.conflicts() ?? [],
+    conflicts: async () => changes.conflicts(),
     services: [
       deletions,
       urls.loader,
@@ -136,13 +140,13 @@ export function devicesFeature(given: Omit<DevicesContext, "names">, ports: Devi
       startup: starter.status,
     }),
     metrics: () => local.loaded?.metrics() ?? [],
-  };
+  });
 }
 
 interface Parts {
   readonly api: LazyService<DevicesApi>;
   readonly catalog: DeviceCatalog;
-  readonly changes: ChangesLoader;
+  readonly changes: DeviceChanges;
   readonly deletions: ReturnType<typeof createDeletions>;
   readonly directory: MeshDirectory;
   readonly local: LazyService<LocalDevices>;
@@ -156,7 +160,7 @@ type Hooks = Pick<LocalDevicesComponents, "copiedCard"> & Pick<FollowerComponent
 
 /** The parts that refer to each other. */
 function createParts(
-  context: DevicesContext,
+  context: DevicesContext & ResourceContext,
   ports: DevicesPorts,
   { copiedCard, inheritReportUrl }: Hooks,
 ): Parts {
@@ -164,9 +168,9 @@ function createParts(
   const catalog: DeviceCatalog = new DeviceCatalog({
     ...context,
     ownRecords: () => ownDevices?.listed() ?? [],
-    overlay: (node, published) => changes.loaded?.overlay(node, published) ?? published,
+    overlay: (node, published) => changes.overlay(node, published),
   });
-  const changes: ChangesLoader = new ChangesLoader({
+  const changes: DeviceChanges = new DeviceChanges({
     ...context,
     ...ports,
     catalog,
@@ -195,7 +199,7 @@ function createParts(
       handOver,
       ruleDefinitions,
       snapshots,
-      catchUp: async (name) => (await changes.ifUsed())?.catchUp(name),
+      catchUp: (name) => changes.catchUp(name),
       copiedCard,
       onState: (name, state) => directory.publish(network.self, name, state),
     });

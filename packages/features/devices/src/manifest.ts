@@ -70,14 +70,7 @@ export const manifest = defineManifest({
       ifLost:
         "this node's devices are read from the mesh's copy again. Any that are still missing have to be restored from a backup",
     },
-    /** The latest signed change of each device that was edited while its node was down. */
-    changes: {
-      name: "device-changes.json",
-      backup: { part: "devices" },
-      whenFull: "spill",
-      ifLost: "the pending changes of devices are read from the mesh's shared data again",
-    },
-    /** Those of them that this node has applied. */
+    /** The signed changes of devices that this node has applied. */
     appliedChanges: {
       name: "device-changes-applied.json",
       backup: { omitted: "derived" },

@@ -30,7 +30,6 @@ export const createAtOwner = procedure({
   name: "device-owner.create",
   summary: "Add a device to this node",
   input: createDevice.input.omit({ allowPending: true, secrets: true }).extend({
-    movedFrom: node.optional(),
     original: originalSchema.optional(),
     values: runtimeValuesSchema.optional(),
     arrival: arrivalSchema.optional(),
@@ -65,7 +64,7 @@ export const deleteAtOwner = procedure({
   input: z.strictObject({
     name: deleteDevice.input.shape.name,
     node,
-    /** False for a move, and while another node has a device of this name. */
+    /** False while another node has a device of this name. */
     endsGrants: z.boolean().optional(),
   }),
   output: z.null(),

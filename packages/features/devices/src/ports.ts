@@ -264,6 +264,7 @@ export interface DevicesContext
     | "membership"
     | "network"
     | "newId"
+    | "nodes"
     | "now"
     | "random"
     | "timeZone"

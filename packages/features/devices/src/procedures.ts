@@ -73,10 +73,7 @@ export function ownerProcedures(
   return [
     implement(
       createAtOwner,
-      async (
-        { name, node: _node, arrival, movedFrom, original, values, ...settings },
-        { beginChange, requester },
-      ) => {
+      async ({ name, node: _node, arrival, original, values, ...settings }, { beginChange, requester }) => {
         // A user who may not operate the device gets one with default values.
         const mayOperate = requester.refusal(contract.operating(name)) === undefined;
         const creation = {
@@ -84,14 +81,13 @@ export function ownerProcedures(
           beginChange,
           requester,
           arrival,
-          movedFrom,
           original,
           values: mayOperate ? values : undefined,
         };
         const created = await (await local.load()).editor.create(name, settings, creation);
         // A restored sensor has its former id, for which this node may still have a key that has ended since.
-        if ((movedFrom ?? arrival) !== undefined && settings.source === "api")
-          await urls.inherit(created.record.id, arrival?.lastRanOn ?? movedFrom);
+        if (arrival !== undefined && settings.source === "api")
+          await urls.inherit(created.record.id, undefined);
         return created;
       },
     ),

@@ -88,8 +88,6 @@ export const arrivalSchema = deviceRecordSchema.pick({ id: true, formerPlaces: t
   isSetByRule: z.boolean().optional(),
   /** It comes from a backup, so its wiring exists already. */
   isRestored: z.boolean().optional(),
-  /** The node that has its report key, if the device never ran on the node that it is moved from. */
-  lastRanOn: nodeIdSchema.optional(),
   /** See the fields of `DeviceState`. Only a device that counts by itself has a `count`. */
   total: z
     .object({
@@ -176,49 +174,6 @@ export const readingsCollection = defineCollection({
     ),
   }),
 });
-
-export const MAX_REPLACED = 32;
-
-export const changeSchema = z.object({
-  node: nodeIdSchema,
-  name: deviceNameSchema,
-  /**
-   * What it decides: the display name, room and `confirm`; all other settings; or the device's name. Only the wiring creates or
-   * deletes a device.
-   */
-  part: z.enum(["wiring", "labels", "name"]),
-  version: z.int().min(1),
-  /** The device's id. */
-  id: ulidSchema,
-  /** All its settings as JSON, so that a release which lacks one can still verify the change. Null deletes it. Empty for a rename. */
-  text: z.string().nullable(),
-  /** For a rename: the name under which its author saw the device. */
-  formerName: deviceNameSchema.optional(),
-  /** For a device that comes from another node: a `PendingMove` as JSON. */
-  move: z.string().optional(),
-  /** For listing the device until its node has worked this out itself. */
-  plan: deviceRecordSchema.pick({ channels: true, intervalSeconds: true, resource: true }).optional(),
-  /** For a deletion: the fingerprint of the labels that its author saw on the node. A move takes only those along. */
-  labelsSeen: z.string().max(16).optional(),
-  /** The fingerprints of the versions of this part that it may replace. The first is what the node had published. */
-  replaces: z.array(z.string().max(16)).min(1).max(MAX_REPLACED),
-  savedAt: timestampSchema,
-  signature: z.string().max(8_192),
-  ...lineageField,
-});
-export type Change = z.infer<typeof changeSchema>;
-
-/** In the mesh document, by node, name and part: the latest change that was made while the node was down. */
-export const changesCollection = defineCollection({
-  name: "device-changes",
-  backup: { part: "devices" },
-  schema: changeSchema,
-});
-
-/** A rename goes by the device's id, so that two renames of one device are edits of one record. */
-export function keyOfChange({ id, name, node, part }: Pick<Change, "id" | "name" | "node" | "part">): string {
-  return `${node}/${part === "name" ? id : name}/${part}`;
-}
 
 /** What a backup holds of a report URL. The key itself is stored nowhere. */
 export const savedKeySchema = z.object({

@@ -1,8 +1,8 @@
 // Several users edit devices, rules and templates at once through three whole peers, which are killed and cut off meanwhile.
 // SEED is the first seed, and SEEDS their number. A seed fixes the users' choices, but not the order of the peers' real I/O.
 //
-// A move still copies a device, so these are left out: a second move of one device, labels that cross its move, and whether
-// its rules work after a move that was cut short. Its blocks must hold even then.
+// A device's rules follow it in edits of their own, so these are left out: a second move of a heater, and whether its rules work
+// after a move that was cut short. Its blocks must hold even then. So are labels that cross a move.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -39,7 +39,7 @@ export class Churn {
   readonly #random: Random;
   /** By node: how often it was killed. A dying peer may still answer, although its card gets nothing. */
   readonly #kills = new Map<Pi, number>();
-  readonly #moved = new Set<string>();
+  readonly #movedHeaters = new Set<string>();
   #count = 10;
 
   constructor(home: Home, random: Random) {
@@ -143,8 +143,8 @@ export class Churn {
       route: `PATCH ${path}`,
       body: { ...sets, allowPending },
     });
-    if (percent < 30 && !this.#moved.has(first)) {
-      this.#moved.add(first);
+    if (percent < 30 && !this.#movedHeaters.has(first)) {
+      if (first in HEATERS) this.#movedHeaters.add(first);
       return patch({ node });
     }
     if (percent < 55) {

@@ -21,8 +21,7 @@ export async function cancelChange(
   { name, node }: { readonly name: string; readonly node?: NodeId | undefined },
   call: CallContext,
 ): Promise<string[]> {
-  const changes = await components.changes.load();
-  const named = changes.open(node).filter((each) => each.name === name);
+  const named = components.changes.open(node).filter((each) => each.name === name);
   // If the node that a device has left is down too, it has a deletion of the same name.
   const open = named.find((each) => moveAmong(each) !== undefined) ?? named[0];
   if (open === undefined) {
@@ -33,18 +32,19 @@ export async function cancelChange(
     );
   }
   const move = moveAmong(open);
-  // A move that was interrupted may not have left its old node.
-  const hasLeft = !components.catalog
+  if (move === undefined) return cancelInPlace(components, open, call);
+  // A node keeps running a device that its new node has refused.
+  const stayed = components.catalog
     .entries()
-    .some((each) => each.node === move?.from && each.record.id === move.device.record.id);
-  if (move !== undefined && hasLeft) {
-    const moving = moveBack(components, move, call);
-    return warningsOf(
-      moving,
-      `move ${components.names.nameOf(name)} back to ${components.membership.nameOf(move.from)}`,
-    );
+    .find((each) => each.node === move.from && each.record.id === move.device.record.id);
+  if (stayed === undefined) {
+    const advice = `move ${components.names.nameOf(name)} back to ${components.membership.nameOf(move.from)}`;
+    return warningsOf(moveBack(components, move, call), advice);
   }
-  return cancelInPlace(components, open, call);
+  const { device: _device, ...carried } = move;
+  checkCancellation(components, open, call);
+  await components.changeEditor.takeBack(stayed, open.node, carried, call);
+  return [];
 }
 
 async function cancelInPlace(
@@ -52,10 +52,11 @@ async function cancelInPlace(
   open: OpenChanges,
   call: CallContext,
 ): Promise<string[]> {
-  const changes = await components.changes.load();
+  const { changeEditor } = components;
   checkCancellation(components, open, call);
   const [rename, { published }] = [renameAmong(open), open];
-  if (rename === undefined || published?.id !== rename.id) return changes.cancel(open, call).then(() => []);
+  if (rename === undefined || published?.id !== rename.id)
+    return changeEditor.cancel(open, call).then(() => []);
   // An earlier release has saved this rename, and has given the new name to all that refers to the device.
   const [from, to] = [rename.name, published.name];
   if (components.catalog.entries().some(({ record }) => record.name === to && record.id !== published.id))
@@ -64,7 +65,7 @@ async function cancelInPlace(
       `Another device is now called ${to}. Delete that device first`,
     );
   checkBlocks(components, from);
-  await changes.cancel(open, call, ({ change }) => change.part === "name");
+  await changeEditor.cancel(open, call, ({ change }) => change.part === "name");
   const warnings = await followName(components, { from, to }, call);
   const { roles, tokens } = components.renameIn?.using(from) ?? {};
   if (roles === true || tokens === true) warnings.push(`Replace ${from} with ${to} in roles and API tokens`);

@@ -8,13 +8,13 @@ import { type Belongings, type PendingMove, withoutTotal } from "../changes/pend
 import type { DeviceSettings } from "../contract/index.ts";
 import { isSetByRule, tripForHeldOutput } from "../kinds/carried-wishes.ts";
 import { ownCountOf } from "../kinds/counter.ts";
-import { createAtOwner } from "../owner-procedures.ts";
-import { type Arrival, type DeviceRecord, type StoredProtection, withFormerPlace } from "../records.ts";
+import { type Arrival, type StoredProtection, withFormerPlace } from "../records.ts";
 import { savedBlocksOn } from "../saved-blocks.ts";
 import { UNIT_PROBLEM_PREFIX, UNKNOWN } from "../states.ts";
+import { checkBlocks } from "./check-blocks.ts";
 import type { EditComponents } from "./components.ts";
-import { saveAsPending } from "./pending.ts";
-import { checkRemoval, removeDevice, undoCreation } from "./removal.ts";
+import { checkSave } from "./pending.ts";
+import { checkRemoval } from "./removal.ts";
 
 export interface Destination {
   readonly node: NodeId;
@@ -31,20 +31,20 @@ export interface Carried {
   readonly warnings: readonly string[];
 }
 
-/** Creates the device on its new node, and then deletes it on the old one. @throws MeshError as `devices.update` */
+/** Its thermostat, rules and command stay behind. @throws MeshError as `devices.update` */
 export async function carry(
   components: EditComponents,
   current: CatalogEntry,
   destination: Destination,
   call: CallContext,
 ): Promise<Carried> {
-  const { changes, lookup, membership } = components;
-  const { name, settings } = current.record;
+  const { changeEditor, changes, lookup, membership } = components;
+  const { id, name, settings } = current.record;
   const { node } = destination;
-  // Checked first, so that a move never ends halfway for lack of a right.
+  demand(call.requester, { verb: "create", resource: "devices" });
   demand(call.requester, { verb: "delete", resource: "devices", name });
   checkRemoval(current);
-  const open = changes.loaded?.openAt({ name, node: current.node });
+  const open = changes.openAt({ name, node: current.node });
   if (open !== undefined && renameAmong(open) !== undefined) throw hasPendingRename(open);
   const waiting = open && moveAmong(open);
   const state = membership.all().includes(current.node) ? await lookup.stateOf(current) : UNKNOWN;
@@ -58,10 +58,15 @@ export async function carry(
       : redirected(components, current, destination, waiting);
   const protection = move.belongings.original?.protection;
   checkMove(nameOf(current.info), state);
-  call.beginChange?.();
-  const record = await arrive(components, current, { ...destination, move }, call);
-  if (waiting === undefined) await leave(components, current, { node, record }, call);
-  else await changes.loaded?.cancel({ name, node: current.node }, call);
+  const wanted = { ...destination, name, movedFrom: current.node, move };
+  const { isUp, plan } = await checkSave(components, wanted, call);
+  if (!isUp && move.from !== node) checkBlocks(components, name);
+  const device = { ...plan, id };
+  await changeEditor.move(current, { node, device, move: isUp ? move : withoutToday(move), isUp }, call);
+  await lookup.until(name, (namesakes) => {
+    const [copy, twin] = namesakes.filter(({ record }) => record.id === id);
+    return copy?.node === node && twin === undefined;
+  });
   const warnings = waiting === undefined ? totalWarnings(components, current, destination, state) : [];
   return { protection, former: { settings, state }, warnings };
 }
@@ -70,42 +75,6 @@ export async function carry(
 function hasPendingRename({ name }: OpenChanges): MeshError {
   const advice = `Cancel that with pictl devices cancel ${name}, move the device, and then rename it`;
   return new MeshError("FAILED_PRECONDITION", `${name} has a pending rename. ${advice}`);
-}
-
-async function arrive(
-  components: EditComponents,
-  { node: movedFrom, record: { name } }: CatalogEntry,
-  { allowPending, move, node, settings }: Destination & { readonly move: PendingMove },
-  call: CallContext,
-): Promise<DeviceRecord> {
-  const { calls, lookup } = components;
-  try {
-    const created = await calls.call(
-      createAtOwner,
-      { ...settings, name, node, movedFrom, ...move.belongings },
-      call,
-    );
-    await lookup.viewOnceVisible(node, created);
-    return created.record;
-  } catch (refusal) {
-    const wanted = { name, node, settings, allowPending, movedFrom, move: withoutToday(move) };
-    return (await saveAsPending(components, wanted, refusal, call)).record;
-  }
-}
-
-async function leave(
-  components: EditComponents,
-  current: CatalogEntry,
-  created: Pick<CatalogEntry, "node" | "record">,
-  call: CallContext,
-): Promise<void> {
-  try {
-    await removeDevice(components, current, { isForced: true, endsGrants: false }, call);
-  } catch (error) {
-    const isStillThere = (await components.lookup.statesOf(current.node))(current) !== undefined;
-    if (isStillThere) await undoCreation(components, created, error, call);
-    throw error;
-  }
 }
 
 function belongingsOf(
@@ -137,7 +106,7 @@ function redirected(
   const formerPlaces = arrival?.formerPlaces?.filter(
     (each) => each.node !== node || each.name !== current.record.name,
   );
-  const onward = arrival && { arrival: { ...arrival, formerPlaces, lastRanOn: from } };
+  const onward = arrival && { arrival: { ...arrival, formerPlaces } };
   return { from, formerSettings, belongings: { original: { ...original, protection }, values, ...onward } };
 }
 

@@ -1,5 +1,6 @@
 import type { DeviceCatalog } from "../catalog.ts";
-import type { ChangesLoader } from "../changes/loader.ts";
+import type { DeviceChanges } from "../changes/device-changes.ts";
+import type { ChangeEditor } from "../changes/editor.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { Lookup } from "./lookup.ts";
 
@@ -10,6 +11,7 @@ export interface EditComponents
       "commands" | "deviceNames" | "endGrants" | "renameIn" | "rules" | "ruleUses" | "sensors"
     > {
   readonly catalog: DeviceCatalog;
-  readonly changes: Pick<ChangesLoader, "load" | "loaded">;
+  readonly changeEditor: ChangeEditor;
+  readonly changes: DeviceChanges;
   readonly lookup: Lookup;
 }

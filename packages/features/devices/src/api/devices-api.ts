@@ -3,6 +3,7 @@ import type { Batch, CallContext, Poll } from "@pi-controller/procedures";
 import type { Service } from "@pi-controller/runtime";
 import type * as z from "zod";
 import type { Namesakes } from "../catalog.ts";
+import { ChangeEditor } from "../changes/editor.ts";
 import type * as contract from "../contract/index.ts";
 import { liftAtOwner, reportAtOwner, resetAtOwner, setAtOwner } from "../owner-procedures.ts";
 import { deviceNotFound, deviceTakesNoReports, UNKNOWN } from "../states.ts";
@@ -20,7 +21,7 @@ import {
   withAlarms,
 } from "./views.ts";
 
-export type DevicesApiComponents = LookupComponents & Omit<EditComponents, "lookup">;
+export type DevicesApiComponents = LookupComponents & Omit<EditComponents, "changeEditor" | "lookup">;
 
 /** The public procedures, on the node that the user is connected to. They find a device's node, which then decides. */
 export class DevicesApi implements Service {
@@ -34,7 +35,11 @@ export class DevicesApi implements Service {
     this.#components = components;
     this.#feed = new DeviceFeed(components);
     this.lookup = new Lookup(components);
-    this.edits = new DeviceEdits({ ...components, lookup: this.lookup });
+    this.edits = new DeviceEdits({
+      ...components,
+      changeEditor: new ChangeEditor(components),
+      lookup: this.lookup,
+    });
   }
 
   async start(): Promise<void> {}
@@ -52,12 +57,14 @@ export class DevicesApi implements Service {
     const links = ruleLinksOf(this.#components.ruleUses());
     const devices = await this.#withStates(visible);
     const nodes = await this.#nodesWithStates(visibleNodes(catalog, filter, { requester, verb: "list" }));
-    const unlisted = (changes.loaded?.unlisted(filter.node) ?? []).filter(
-      ({ name }) =>
-        filter.room === undefined &&
-        (filter.name ?? name) === name &&
-        requester.refusal({ verb: "list", resource: "devices", name }) === undefined,
-    );
+    const unlisted = changes
+      .unlisted(filter.node)
+      .filter(
+        ({ name }) =>
+          filter.room === undefined &&
+          (filter.name ?? name) === name &&
+          requester.refusal({ verb: "list", resource: "devices", name }) === undefined,
+      );
     return {
       items: [...devices.map((device) => ({ ...device, ...links.get(device.name) })), ...nodes],
       ...(unlisted.length > 0 && { unlisted }),

@@ -4,7 +4,7 @@ import { type CallContext, endDryRun, requireRevision } from "@pi-controller/pro
 import type { NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import type { CatalogEntry } from "../catalog.ts";
-import type { SettingsEdit } from "../changes/device-changes.ts";
+import type { SettingsEdit } from "../changes/editor.ts";
 import type * as contract from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
 import { setsCount, withStoredUnits } from "../local/edit.ts";
@@ -149,15 +149,15 @@ export class DeviceEdits {
 
   async #endDryRun(wanted: Wanted, call: CallContext): Promise<void> {
     if (call.isDryRun === true)
-      await (await import("./dry-run.ts")).checkSave(this.#components, wanted, call);
+      await (await import("./pending.ts")).checkSave(this.#components, wanted, call);
     endDryRun(call);
   }
 
   #stranded(name: string, node?: NodeId): CatalogEntry | undefined {
     const { catalog, changes } = this.#components;
     if (catalog.find(name) !== undefined) return undefined;
-    return changes.loaded
-      ?.stranded()
+    return changes
+      .stranded()
       .find((each) => each.record.name === name && (node === undefined || each.node === node));
   }
 
@@ -203,9 +203,9 @@ export class DeviceEdits {
     edit: SettingsEdit | undefined,
     call: CallContext,
   ): Promise<void> {
-    const { changes, logger } = this.#components;
-    await changes.loaded
-      ?.dropFailed(place, edit, call)
+    const { changeEditor, logger } = this.#components;
+    await changeEditor
+      .dropFailed(place, edit, call)
       .catch((error: unknown) =>
         logger.warn({ device: place.name, error }, "Could not drop a failed change"),
       );

@@ -1,8 +1,8 @@
 // Moves a device to another node, and makes its thermostat, rules and command follow.
 import { isDeepStrictEqual } from "node:util";
-import { type DeviceState, type DeviceTrip, nameOf, regulatedBy } from "@pi-controller/device-model";
+import { type DeviceState, nameOf, regulatedBy } from "@pi-controller/device-model";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import type { NodeId } from "@pi-controller/schema";
 import type { CatalogEntry, Namesakes } from "../catalog.ts";
 import { type Device, type DeviceSettings, isOutput, setDevice } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
@@ -11,7 +11,6 @@ import { commandsIn } from "../sensor-command.ts";
 import { type Carried, carry, type Destination } from "./carry.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
-import { removeDevice } from "./removal.ts";
 import { lacksBlocks, warningIfFails } from "./warnings.ts";
 
 type Secrets = Readonly<Record<string, string>> | undefined;
@@ -48,11 +47,10 @@ export async function moveDevice(
 }
 
 /**
- * Does whatever is left of a move that was interrupted, which is usually nothing.
+ * Brings along whatever an interrupted move has left behind, which is usually nothing.
  *
  * @param device on its new node
  * @returns as `moveDevice`
- * @throws MeshError if its copy on the old node cannot be deleted
  */
 export async function finishMove(
   components: EditComponents,
@@ -63,11 +61,9 @@ export async function finishMove(
   const { catalog, changes, lookup } = components;
   const { node } = device;
   const { id, name } = device.record;
-  const removedNode = changes.loaded?.removedNodeOf(id);
+  const removedNode = changes.removedNodeOf(id);
   const isPlugOff =
     isPlug(device.record.settings) && catalog.protectionOf(device)?.trip?.awaits !== undefined;
-  await removeTwins(components, device, call);
-  if (removedNode !== undefined) await changes.loaded?.cancel({ name, node: removedNode }, call);
   // Whether the plug was running before the move is no longer known.
   const warnings = isPlugOff ? [leftOff(nameOf(device.info))] : [];
   // The command and the rules could belong to another device of this name.
@@ -85,30 +81,6 @@ async function viewWith(
   warnings: string[],
 ): Promise<Device> {
   return { ...lookup.viewOf(device, await lookup.stateOf(device)), ...(warnings.length > 0 && { warnings }) };
-}
-
-/** Deletes the copies of a device that other nodes still run. */
-async function removeTwins(
-  components: EditComponents,
-  device: CatalogEntry,
-  call: CallContext,
-): Promise<void> {
-  const { catalog, lookup, membership } = components;
-  const { id, name } = device.record;
-  const hasTripped = (each: CatalogEntry) => needsReset(catalog.protectionOf(each)?.trip);
-  for (const twin of catalog.all().get(name) ?? []) {
-    if (twin.node === device.node || twin.record.id !== id) continue;
-    demandEffects(components, call.requester, { before: lookup.placed(twin) });
-    if (hasTripped(twin) && !hasTripped(device)) {
-      const message = `${nameOf(device.info)} has tripped on ${membership.nameOf(twin.node)}. Fix the cause, and reset it there first`;
-      throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections#trips" });
-    }
-    await removeDevice(components, twin, { isForced: true, endsGrants: false }, call);
-  }
-}
-
-function needsReset(trip: DeviceTrip | undefined): boolean {
-  return trip !== undefined && trip.awaits === undefined;
 }
 
 async function bringCommand(
@@ -138,7 +110,7 @@ async function bringDependents(
   const { catalog, changes, rules } = components;
   const devices = [name];
   const warnings: string[] = [];
-  const stranded = (changes.loaded?.stranded() ?? []).map((device): Namesakes => [device]);
+  const stranded = changes.stranded().map((device): Namesakes => [device]);
   for (const namesakes of [...catalog.all().values(), ...stranded]) {
     const thermostat = namesakes.find((each) => each.node === node) ?? namesakes[0];
     if (thermostat.record.definedByRule !== undefined || !regulatedBy(thermostat.info).includes(name))
@@ -158,8 +130,7 @@ async function bringThermostat(
 ): Promise<string[]> {
   const { name, settings } = thermostat.record;
   const failure = `The thermostat ${nameOf(thermostat.info)} did not follow`;
-  if (thermostat.node === node)
-    return warningIfFails(failure, () => removeTwins(components, thermostat, call));
+  if (thermostat.node === node) return [];
   const other = regulatedBy(thermostat.info).find((each) => components.catalog.find(each)?.node !== node);
   if (other !== undefined)
     return [

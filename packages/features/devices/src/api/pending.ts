@@ -1,6 +1,6 @@
-// Saves a device for a node that is down.
+// Checks a device without saving it, and saves one for a node that is down.
 import { headerOf, parsePin } from "@pi-controller/hardware";
-import type { CallContext } from "@pi-controller/procedures";
+import { type CallContext, expectMember } from "@pi-controller/procedures";
 import { type Board, MeshError, type NodeId } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import type { CatalogEntry } from "../catalog.ts";
@@ -12,7 +12,7 @@ import { checkInterlock } from "../local/check-interlock.ts";
 import { checkNewDevice } from "../local/check-new-device.ts";
 import { loadCodeFor } from "../local/lazy-code.ts";
 import { checkWiring, planDevice } from "../local/plan.ts";
-import { checkBlocks } from "./check-blocks.ts";
+import { checkAtOwner } from "../owner-procedures.ts";
 import type { EditComponents } from "./components.ts";
 
 export interface Wanted {
@@ -40,19 +40,38 @@ export async function saveAsPending(
   refusal: unknown,
   call: CallContext,
 ): Promise<CatalogEntry> {
-  const { changes, lookup, newId } = components;
-  const { current, move, movedFrom, name, node } = wanted;
+  const { changeEditor, lookup, newId } = components;
+  const { current, name, node } = wanted;
   await requirePendingAllowed(components, wanted, refusal);
-  if (movedFrom !== undefined && move?.from !== node) checkBlocks(components, name);
   const plan = await checkedPlan(components, wanted);
   checkPullsOffline(components, wanted);
-  const id = current?.record.id ?? move?.belongings.arrival?.id ?? newId();
-  await (await changes.load()).save({ name, node }, { ...plan, id, move }, call);
+  await changeEditor.save({ name, node }, { ...plan, id: current?.record.id ?? newId() }, call);
   return lookup.resolve(name, node);
 }
 
+/** For a move or a dry run. It asks the device's node too, if that is up. @throws MeshError as `devices.update` */
+export async function checkSave(
+  components: EditComponents,
+  wanted: Wanted,
+  call: CallContext,
+): Promise<{ readonly plan: DevicePlan; readonly isUp: boolean }> {
+  const { calls, membership, newId } = components;
+  const { current, move, movedFrom, name, node } = wanted;
+  expectMember(membership, node);
+  const plan = await checkedPlan(components, wanted);
+  const id = current?.record.id ?? move?.belongings.arrival?.id ?? newId();
+  try {
+    await calls.call(checkAtOwner, { node, record: { ...plan, id, name, revision: 1 }, movedFrom }, call);
+    return { plan, isUp: true };
+  } catch (refusal) {
+    await requirePendingAllowed(components, wanted, refusal);
+    checkPullsOffline(components, wanted);
+    return { plan, isUp: false };
+  }
+}
+
 /** @throws MeshError as `checkOffPull` */
-export function checkPullsOffline(components: EditComponents, wanted: Wanted): void {
+function checkPullsOffline(components: EditComponents, wanted: Wanted): void {
   const { catalog } = components;
   const { current, move, movedFrom, name, node } = wanted;
   const former = current?.record ?? catalog.publishedAt({ name, node: movedFrom ?? node });
@@ -64,7 +83,7 @@ export function checkPullsOffline(components: EditComponents, wanted: Wanted): v
 }
 
 /** @throws the `refusal` unless the node is out of reach and the caller allows a pending change */
-export async function requirePendingAllowed(
+async function requirePendingAllowed(
   { lookup }: EditComponents,
   { allowPending, node }: Wanted,
   refusal: unknown,
@@ -76,7 +95,7 @@ export async function requirePendingAllowed(
 }
 
 /** Checks what can be checked without the device's node, and changes nothing. @throws MeshError as `devices.update` */
-export async function checkedPlan(
+async function checkedPlan(
   components: EditComponents,
   { current, movedFrom, name, node, settings }: Wanted,
 ): Promise<DevicePlan> {
@@ -86,7 +105,7 @@ export async function checkedPlan(
   const there = { catalog, membership, names, network: { self: node } };
   if (current === undefined) {
     checkNewDevice(there, name, { others, movedFrom });
-    if (changes.loaded?.open(node).some((open) => open.published?.name === name && open.name !== name))
+    if (changes.open(node).some((open) => open.published?.name === name && open.name !== name))
       throw nameStillInUse(name, membership.nameOf(node));
   }
   await loadCodeFor(settings);

@@ -1,4 +1,4 @@
-// Takes a device off its node, for a deletion or a move.
+// Deletes a device on its node.
 
 import { type CallContext, demand, isGone } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
@@ -13,7 +13,7 @@ interface Removal {
   readonly endsGrants: boolean;
 }
 
-/** The device's node checks the same, but may be down, and a move must not end halfway. */
+/** The device's node checks the same, but may be down. */
 export function checkRemoval({ record }: CatalogEntry): void {
   if (record.definedByRule !== undefined) throw deviceIsDefinedByRule(record.name, record.definedByRule);
 }
@@ -31,10 +31,10 @@ export async function removeDevice(
   removal: Removal,
   call: CallContext,
 ): Promise<void> {
-  const { calls, changes, lookup, membership } = components;
+  const { calls, changeEditor, lookup, membership } = components;
   const { node, record } = entry;
   // All that is left of a stranded device is its pending move.
-  if (!membership.all().includes(node)) return changes.loaded?.cancel({ name: record.name, node }, call);
+  if (!membership.all().includes(node)) return changeEditor.cancel({ name: record.name, node }, call);
   try {
     await calls.call(deleteAtOwner, { name: record.name, node, endsGrants: removal.endsGrants }, call);
   } catch (error) {
@@ -68,12 +68,12 @@ async function removeLater(
   { endsGrants }: Removal,
   call: CallContext,
 ): Promise<void> {
-  const { changes, endGrants } = components;
+  const { changeEditor, endGrants } = components;
   const { node, record } = entry;
   // The node checks the deletion when it is back, and by then a right for this name alone has ended.
   if (endsGrants) demand(call.requester, { verb: "delete", resource: "devices" });
   const beforeHiding = async (): Promise<void> => (endsGrants ? endGrants?.(record.name) : undefined);
-  await (await changes.load()).save({ name: record.name, node }, undefined, call, beforeHiding);
+  await changeEditor.save({ name: record.name, node }, undefined, call, beforeHiding);
 }
 
 function needsForce(

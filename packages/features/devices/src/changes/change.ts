@@ -1,11 +1,12 @@
-// What a signed change of a device means. Its schema is in `records.ts`, which every peer loads.
+// What a signed change of a device means.
 
 import { hash } from "node:crypto";
 import { type DeviceNames } from "@pi-controller/device-model";
 import { canonicalJson } from "@pi-controller/document";
 import { type Access, parseJson } from "@pi-controller/schema";
 import { type DeviceSettings, deviceSchema } from "../contract/index.ts";
-import type { Change, DeviceRecord } from "../records.ts";
+import type { DeviceRecord } from "../records.ts";
+import type { Change } from "./resource.ts";
 
 export type Part = Change["part"];
 
@@ -18,14 +19,6 @@ export const ABSENT = "none";
 export const LABELS = ["confirm", "displayName", "icon", "room", "show"] as const;
 
 const settingsSchema = deviceSchema.shape.settings.strict();
-const digests = new WeakMap<object, string>();
-
-export function digestOf(change: Omit<Change, "signature">): string {
-  const signed = { ...change, lineage: undefined, signature: undefined };
-  const digest = digests.get(change) ?? hash("sha256", `device-change\n${canonicalJson(signed)}`);
-  digests.set(change, digest);
-  return digest;
-}
 
 /** The settings that belong to one part. */
 export function partOf(settings: DeviceSettings, part: Part): Partial<DeviceSettings> {
@@ -105,9 +98,11 @@ export function rightToMake(change: Change): Pick<Access, "name" | "resource" | 
   return { verb, resource: "devices", ...(verb !== "create" && { name: change.name }) };
 }
 
-/** How a node's report refers to a change. */
-export function stampOf(change: Change): { readonly version: number; readonly digest: string } {
-  return { version: change.version, digest: digestOf(change) };
+/** What every node demands of a change's signer. */
+export function rightsToSign(change: Change): Access[] {
+  const { departures = [], name } = change;
+  const toLeave = { verb: "delete", resource: "devices", name } as const;
+  return [rightToMake(change), ...(departures.length > 0 ? [toLeave] : [])];
 }
 
 export function describeChange(

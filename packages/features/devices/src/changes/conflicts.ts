@@ -2,7 +2,6 @@
 import { nameOf } from "@pi-controller/device-model";
 import { describeChanges } from "@pi-controller/feature/backup";
 import type { Conflict, ConflictSide } from "@pi-controller/feature/conflicts";
-import type { ConflictOptions } from "@pi-controller/feature/lost-records";
 import { nodeProblemKey, type Problem } from "@pi-controller/feature/problems";
 import type { CallContext } from "@pi-controller/procedures";
 import type { DeviceCatalog } from "../catalog.ts";
@@ -16,13 +15,11 @@ import {
   updateDevice,
 } from "../contract/index.ts";
 import type { DevicesContext } from "../ports.ts";
-import type { Change } from "../records.ts";
 import { deviceNotFound } from "../states.ts";
 import {
   actionOf,
   describeChange,
   describeDevice,
-  digestOf,
   fingerprintOf,
   LABELS,
   partOf,
@@ -32,19 +29,17 @@ import {
   wantedBy,
   withPart,
 } from "./change.ts";
+import type { NodeChange } from "./node-changes.ts";
 import { type OpenChanges, unlistedPendingOf } from "./open-changes.ts";
+import type { Change } from "./resource.ts";
 
 export interface ConflictComponents extends Pick<DevicesContext, "calls" | "membership" | "names"> {
   readonly catalog: Pick<DeviceCatalog, "all" | "entries">;
 }
 
-/** For a change that has lost to another pending one. */
-export function conflictOptions(components: ConflictComponents): ConflictOptions<Change> {
-  return {
-    contentOf: (change) => wantedContentOf(change) ?? {},
-    pageOf: ({ name }) => `devices/${components.names.nameOf(name)}`,
-    restorerOf: (lost) => (call) => restore(components, lost, call),
-  };
+/** What a conflict between two changes shows of each. */
+export function present({ membership }: ConflictComponents, change: Change): object {
+  return { ...wantedContentOf(change), node: membership.nameOf(change.node) };
 }
 
 /** The changes that a device's node has refused, because the device was edited there in the meantime. */
@@ -52,7 +47,7 @@ export function refusedChanges(components: ConflictComponents, open: OpenChanges
   const { name, node, published } = open;
   return overtaken(open).map((change) => ({
     kind: "device",
-    key: `${digestOf(change)} ${fingerprintOf(published, change.part)}`,
+    key: `${change.wanted.stamp.digest} ${fingerprintOf(published, change.part)}`,
     lost: { description: describeChange(change, components.names), content: wantedContentOf(change) },
     current: {
       description: describeDevice(components.names.nameOf(name), { isDeleted: published === undefined }),
@@ -124,7 +119,7 @@ function adviceFor({ change, state }: PendingChange): string {
 }
 
 /** A rename that has failed is a problem instead, because the rules that have followed it cannot be applied either. */
-function overtaken({ parts, published }: OpenChanges): Change[] {
+function overtaken({ parts, published }: OpenChanges): NodeChange[] {
   return parts
     .filter(
       ({ change, status }) =>
@@ -143,7 +138,7 @@ function contentOf(change: Change, version: Version | undefined): ConflictSide["
 }
 
 /** The change is made again as an ordinary edit, so that it is checked again. */
-async function restore(
+export async function restore(
   { calls, catalog }: ConflictComponents,
   lost: Change,
   call: CallContext,
@@ -162,7 +157,7 @@ async function restore(
   const current = namesakes.find((each) => each.node === node) ?? namesakes[0];
   if (current === undefined)
     return calls.call(createDevice, { ...wanted, name, node, allowPending: true }, call);
-  const target = { name, node: current.node, allowPending: true };
+  const target = { name, node: lost.move === undefined ? current.node : node, allowPending: true };
   if (part === "labels") {
     // The published wiring could be forged, so it must not become part of the user's request.
     const unset = LABELS.filter((label) => wanted[label] === undefined);

@@ -1,37 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
-import { canonicalJson } from "@pi-controller/document";
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Conflict } from "@pi-controller/feature/conflicts";
-import { type NodeStatus, NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
-import { type StateMap, stateMap } from "@pi-controller/feature/state";
-import { ownCopyIn, VersionedCollection } from "@pi-controller/feature/versioned-collection";
-import type { CallContext } from "@pi-controller/procedures";
-import { SerialQueue, type Service, Subscriptions, unlessLate } from "@pi-controller/runtime";
+import { type Due, OnNodes, type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
+import { type Service, Subscriptions, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
-import { cancelDeviceChange, type DeviceSettings, type PendingChange } from "../contract/index.ts";
-import {
-  type Change,
-  changeSchema,
-  changesCollection,
-  type DeviceRecord,
-  keyOfChange,
-  MAX_REPLACED,
-} from "../records.ts";
-import {
-  describeChange,
-  digestOf,
-  fingerprintOf,
-  fingerprintOfName,
-  type Part,
-  partOf,
-  rightToMake,
-  stampOf,
-  wantedBy,
-} from "./change.ts";
-import { conflictOptions, lostLabelsProblem, problemOf, refusedChanges } from "./conflicts.ts";
-import { Follower, type FollowerComponents } from "./follower.ts";
+import { cancelDeviceChange, type PendingChange } from "../contract/index.ts";
+import { formerChanges } from "../migrations/changes.ts";
+import { devicesCollection } from "../records.ts";
+import { describeChange, rightsToSign } from "./change.ts";
+import { lostLabelsProblem, present, problemOf, refusedChanges, restore } from "./conflicts.ts";
+import { appliedFormat, Follower, type FollowerComponents } from "./follower.ts";
+import { NodeChanges, sharesOf } from "./node-changes.ts";
 import {
   entryOf,
   moveAmong,
@@ -40,124 +21,150 @@ import {
   type Unapplied,
   unlistedPendingOf,
 } from "./open-changes.ts";
-import type { PendingMove } from "./pending-move.ts";
-import { receiptFor } from "./receipts.ts";
+import { Receipts } from "./receipts.ts";
+import { type Change, changeResource, keyOf } from "./resource.ts";
 
-export const changesFormat = stateMap(changeSchema);
+export type DeviceChangesComponents = ResourceContext &
+  Omit<FollowerComponents, "applied" | "catalog" | "changes" | "receipts"> & {
+    readonly catalog: DeviceCatalog;
+  };
 
-export interface DeviceChangesComponents
-  extends Omit<FollowerComponents, "accepted" | "catalog" | "records" | "statuses"> {
-  readonly catalog: Pick<
-    DeviceCatalog,
-    "all" | "entries" | "find" | "nodeDevices" | "observe" | "publishedAt" | "publishedWithId" | "refresh"
-  >;
-}
-
-type Place = Pick<Change, "name" | "node">;
-type Draft = Omit<Change, "lineage" | "savedAt" | "signature" | "version">;
-
-export interface SettingsEdit {
-  readonly before: DeviceSettings;
-  readonly after: DeviceSettings;
-}
-
-/** A device with the channels that follow from its settings. */
-export type PlannedDevice = Pick<
-  DeviceRecord,
-  "channels" | "id" | "intervalSeconds" | "resource" | "settings"
-> & { readonly move?: PendingMove | undefined };
+export type Place = Pick<Change, "name" | "node">;
 
 /** Outputs wait for it at a start, so a disk or a peer that hangs must not keep them off. */
 const APPLY_WITHIN_MS = 10_000;
 
 const NODE_REMOVED = { state: "failed", problem: "That node is no longer in the mesh" } as const;
 
-/** The changes that users have made to devices while their nodes were down. See the README. */
+/** The moves of devices, and the changes that users have made while their nodes were down. See the README. */
 export class DeviceChanges implements Service {
   readonly name = "pending device changes";
-  readonly follower: Follower;
+  readonly store: ResourceStore<Change>;
+  readonly onNodes: OnNodes<Change>;
+  readonly byNode: NodeChanges;
   readonly #components: DeviceChangesComponents;
-  readonly #file: StateMap<Change>;
-  readonly #records: VersionedCollection<Change>;
-  readonly #statuses: NodeStatuses;
-  readonly #writes = new SerialQueue();
+  readonly #follower: Follower;
+  readonly #receipts: Receipts;
   readonly #subscriptions = new Subscriptions();
+  readonly #started = Promise.withResolvers<void>();
   #isWatchingDevices = false;
   #caughtUp: Promise<void> | undefined;
   /** By node and name, so that an unchanged device keeps its entry. */
   readonly #entries = new Map<string, CatalogEntry>();
 
   constructor(components: DeviceChangesComponents) {
-    const { calls, state } = components;
-    const { mesh } = components.documents;
+    const { documents, names, state } = components;
+    const applied = state.open("appliedChanges", appliedFormat);
     this.#components = components;
-    this.#file = state.open("changes", changesFormat);
-    // In the mesh document, so that every node gets the reports together with the changes.
-    this.#statuses = new NodeStatuses({ documents: { own: mesh, node: () => mesh } }, changesCollection);
-    this.#records = new VersionedCollection(components, {
-      kind: "device",
-      collection: changesCollection,
-      copy: ownCopyIn(this.#file),
-      digestOf,
-      keyOf: keyOfChange,
-      rightsOf: (change) => [rightToMake(change)],
-      describe: (change) => describeChange(change, components.names),
-      isDeletion: ({ text }) => text === null,
-      removerOf:
-        ({ name, node }) =>
-        (call) =>
-          calls.call(cancelDeviceChange, { name, node }, call),
-      conflicts: conflictOptions(components),
-      onReconciled: async () => this.#onChange(),
+    this.store = new ResourceStore(components, changeResource, {
+      rightsOf: (_key, change) => (change ? rightsToSign(change) : [{ verb: "delete", resource: "devices" }]),
+      // Its rules have followed the device, so a concurrent edit must not keep it on its old node.
+      isCautious: (change) => change?.move !== undefined,
+      saveAgain: async (_key, change, call) => change && restore(components, change, call),
+      present: (change) => present(components, change),
+      describe: (change) => describeChange(change, names),
+      displayNameOf: (key) => names.nameOf(deviceIn(key)),
+      pageOf: (key) => `devices/${names.nameOf(deviceIn(key))}`,
+      signedRecords: (standard) => ({
+        kind: "device-change",
+        list: async () => this.#signedRecords(await standard.list()),
+      }),
+      keepsChangedAt: true,
+      // A backup has the devices themselves; see `backup-part.ts`.
+      backup: false,
+      formerly: formerChanges,
     });
-    this.follower = new Follower({
-      ...components,
-      accepted: () => this.#file.values(),
-      records: this.#records,
-      statuses: this.#statuses,
+    this.onNodes = new OnNodes(this.store, {
+      // A node that waits is a holder, and so is asked last.
+      nodesOf: ({ departures = [], node }) => [
+        node,
+        ...departures.flatMap((each) => (each.waits ? [] : each.node)),
+      ],
+      heldAt: (node, key) => documents.node(node).collection(devicesCollection).get(deviceIn(key))?.id,
+      inOrder: (due) => this.#inOrder(due).map((each) => [each]),
+      apply: (due, attempt) => {
+        this.#watchDevices();
+        return this.#follower.apply(due, attempt);
+      },
+      applied,
     });
+    this.byNode = new NodeChanges(components, this.onNodes);
+    this.#receipts = new Receipts(components);
+    this.#follower = new Follower({ ...components, applied, changes: this.byNode, receipts: this.#receipts });
   }
 
   async start(): Promise<void> {
-    await this.#file.load();
-    const { catalog, network } = this.#components;
-    this.#subscriptions.add(this.#statuses.observe(network.self, () => catalog.refresh()));
-    await this.#records.start();
+    const { catalog } = this.#components;
+    this.#subscriptions.add(this.store.observe(() => catalog.refresh()));
+    await this.onNodes.start();
+    catalog.refresh();
+    this.#started.resolve();
   }
 
   async stop(): Promise<void> {
     this.#subscriptions.end();
-    this.follower.stop();
-    await this.#records.stop();
+    this.#receipts.stop();
+    // A change may be waiting for the pins, which ends only when the devices stop.
+    void this.onNodes.stop();
   }
 
   /** Applies the changes that the mesh document has at a start. Those of other devices get a limited time. Never rejects. */
   async catchUp(name: string): Promise<void> {
-    const { clock, logger } = this.#components;
-    this.#caughtUp ??= unlessLate(
-      clock,
-      APPLY_WITHIN_MS,
-      this.#records.adopt().then(() => this.follower.catchUp()),
-      async () => undefined,
-    ).catch((error: unknown) => logger.warn({ error }, "Starting the devices without their pending changes"));
+    const { clock } = this.#components;
+    await this.#started.promise;
+    this.#follower.starting.add(name);
+    this.#caughtUp ??= unlessLate(clock, APPLY_WITHIN_MS, this.onNodes.catchUp(), async () => undefined);
     await this.#caughtUp;
-    if (this.follower.hasUntried(name)) await this.follower.catchUp();
+    if (this.#follower.hasUntried(name)) await this.onNodes.catchUp();
+    this.#follower.starting.delete(name);
   }
 
-  /** Of the changes for a removed node, only the moves to it stay open, as failed. @param node by default, all nodes */
+  /**
+   * Whether this node has yet to delete or rename the device that its rules know by this name. A change that is not verified yet
+   * counts too.
+   */
+  isLeaving(name: string): boolean {
+    const { catalog, network } = this.#components;
+    const arrived = this.store.log.unaccepted().flatMap((edit) => sharesOf(this.onNodes.wantedWith(edit)));
+    return [...this.byNode.all(), ...arrived].some((change) => {
+      const own = change.node === network.self ? catalog.publishedWithId(change) : undefined;
+      if (own === undefined || this.#follower.resultOf(change.wanted) !== undefined) return false;
+      const takesName = change.text === null || (change.part === "name" && change.name !== own.name);
+      return takesName && (own.name === name || own.formerName === name);
+    });
+  }
+
+  /**
+   * Of the changes for a removed node, only the moves to it stay open, as failed. A move between nodes that are up is left out
+   * until its new node has answered, so that the device is never missing.
+   *
+   * @param node by default, all nodes
+   */
   open(node?: NodeId): OpenChanges[] {
     const { catalog, membership } = this.#components;
     const members = membership.all();
     // Replacing the removed node creates its devices anew.
     const isReplaced = ({ name }: Change) => node === undefined && catalog.find(name) !== undefined;
-    const unapplied = this.#file.values().flatMap((change): Unapplied[] => {
+    const unapplied = this.byNode.all().flatMap((change): Unapplied[] => {
       if (node !== undefined && change.node !== node) return [];
-      const status = this.#statusOf(change);
+      const status = this.byNode.statusOf(change);
       if (status.state === "applied") return [];
-      if (members.includes(change.node)) return [{ change, status }];
-      return change.move === undefined || isReplaced(change) ? [] : [{ change, status: NODE_REMOVED }];
+      if (members.includes(change.node)) {
+        const isHidden =
+          change.text === null ? this.byNode.isHeldBack(change) : this.byNode.isUnderWay(change);
+        return isHidden ? [] : [{ change, status }];
+      }
+      // A node's reports are dropped together with it.
+      const isStranded = change.move !== undefined && !this.#receipts.saysApplied(change);
+      return isStranded && !isReplaced(change) ? [{ change, status: NODE_REMOVED }] : [];
     });
     return openChangesAmong(catalog, unapplied);
+  }
+
+  openAt({ name, node }: Place): OpenChanges | undefined {
+    // A device can take the name of one that was renamed and then deleted.
+    const named = this.open(node).filter((each) => each.name === name);
+    return named.find(({ intended }) => intended !== undefined) ?? named[0];
   }
 
   /** The devices whose new node was removed before they arrived. The catalog lacks them, but they can be moved or deleted. */
@@ -171,90 +178,21 @@ export class DeviceChanges implements Service {
   /** The removed node on which the device with this id is or was stranded. */
   removedNodeOf(id: string): NodeId | undefined {
     const members = this.#components.membership.all();
-    return this.#file.values().find((change) => change.id === id && !members.includes(change.node))?.node;
-  }
-
-  openAt({ name, node }: Place): OpenChanges | undefined {
-    // A device can take the name of one that was renamed and then deleted.
-    const named = this.open(node).filter((each) => each.name === name);
-    return named.find(({ intended }) => intended !== undefined) ?? named[0];
+    return this.byNode.all().find((change) => change.id === id && !members.includes(change.node))?.node;
   }
 
   /** A node's devices as its pending changes will leave them. */
   overlay(node: NodeId, published: readonly CatalogEntry[]): readonly CatalogEntry[] {
     const open = this.open(node);
     const changed = open.flatMap((each) => {
+      const key = `${each.node}/${each.name}`;
       const entry = entryOf(each, { isOwn: node === this.#components.network.self });
       if (entry === undefined) return [];
-      if (!isDeepStrictEqual(entry, this.#entries.get(placeKey(each))))
-        this.#entries.set(placeKey(each), entry);
-      return this.#entries.get(placeKey(each)) ?? entry;
+      if (!isDeepStrictEqual(entry, this.#entries.get(key))) this.#entries.set(key, entry);
+      return this.#entries.get(key) ?? entry;
     });
     const names = new Set(open.map((each) => each.published?.name));
     return [...published.filter(({ record }) => !names.has(record.name)), ...changed];
-  }
-
-  /**
-   * Signs the parts of a device that differ from what users see now, and stores them for its node.
-   *
-   * @param wanted undefined deletes it
-   * @param beforeStoring runs once the user has signed
-   * @throws MeshError as `VersionedCollection.sign`
-   */
-  save(
-    place: Place,
-    wanted: PlannedDevice | undefined,
-    call: CallContext,
-    beforeStoring?: () => Promise<void>,
-  ): Promise<void> {
-    return this.#writes.run(() => {
-      const open = this.openAt(place);
-      const shown = open === undefined ? this.#components.catalog.publishedAt(place) : open.intended;
-      const parts: Part[] =
-        wanted !== undefined && wanted.id === shown?.id ? ["wiring", "labels"] : ["wiring"];
-      // Under the name that its node knows, so that the edits before and after a pending rename are one record.
-      const name = (shown && open?.published?.name) ?? place.name;
-      const drafts = parts
-        .filter((part) => fingerprintOf(wanted, part) !== fingerprintOf(shown, part))
-        .map((part) => this.#draft({ ...place, name, part }, shown, wanted));
-      return this.#commit(drafts, call, beforeStoring);
-    });
-  }
-
-  /**
-   * Asks for the device as its node has published it. That is a change too, because a node that only seems to be down may have applied the first.
-   *
-   * @param isCancelled by default, all its changes are
-   * @throws MeshError as `save`
-   */
-  cancel(
-    place: Place,
-    call: CallContext,
-    isCancelled: (each: Unapplied) => boolean = () => true,
-  ): Promise<void> {
-    return this.#writes.run(() => {
-      const { parts = [], published } = this.openAt(place) ?? {};
-      const drafts = parts
-        .filter((each) => isCancelled(each) && (each.change.part !== "labels" || published !== undefined))
-        .map(({ change }) =>
-          change.part === "name"
-            ? this.#renameDraft(change, published?.id === change.id ? published.name : change.name)
-            : this.#draft(change, published, published),
-        );
-      return this.#commit(drafts, call);
-    });
-  }
-
-  /** Cancels the failed changes that a later edit has replaced. @param edit undefined for a creation or a deletion @throws as `save` */
-  dropFailed(place: Place, edit: SettingsEdit | undefined, call: CallContext): Promise<void> {
-    const isEdited = (part: Part) =>
-      edit === undefined ||
-      (part !== "name" && !isDeepStrictEqual(partOf(edit.before, part), partOf(edit.after, part)));
-    return this.cancel(
-      place,
-      call,
-      ({ change, status }) => status.state === "failed" && isEdited(change.part),
-    );
   }
 
   /** The changes of devices that are not listed: deletions, and new devices that their node has refused. */
@@ -270,9 +208,9 @@ export class DeviceChanges implements Service {
       }));
   }
 
-  async conflicts(): Promise<Conflict[]> {
-    const refused = this.open().flatMap((open) => refusedChanges(this.#components, open));
-    return [...(await this.#records.conflicts()), ...refused];
+  /** Those that the store does not know of, because the edit that has won is not signed. */
+  conflicts(): Conflict[] {
+    return this.open().flatMap((open) => refusedChanges(this.#components, open));
   }
 
   problems(): Problem[] {
@@ -281,107 +219,55 @@ export class DeviceChanges implements Service {
 
   /** The labels that this node's devices were given while other nodes moved them away. */
   lostLabels(): Problem[] {
-    return this.#file
-      .values()
+    return this.byNode
+      .all()
+      .filter(({ node }) => node === this.#components.network.self)
       .flatMap(
-        (change) => lostLabelsProblem(this.#components, change, this.follower.lostLabelsOf(change)) ?? [],
+        (change) =>
+          lostLabelsProblem(this.#components, change, this.#follower.resultOf(change.wanted)?.lostLabels) ??
+          [],
       );
   }
 
-  /** A change that was applied is history, and needs no signature any more. */
-  async signedRecords(): Promise<SignedRecord[]> {
+  #inOrder(due: readonly Due<Change>[]): Due<Change>[] {
+    const ranked = due.map((each) => ({ each, rank: this.#follower.rankOf(each) }));
+    return ranked.sort((one, other) => one.rank - other.rank).map(({ each }) => each);
+  }
+
+  /** A change that has failed may have lacked another device, or its pin. Observing them has a cost, so it begins with the first change. */
+  #watchDevices(): void {
+    if (this.#isWatchingDevices) return;
+    this.#isWatchingDevices = true;
+    this.#subscriptions.add(this.#components.catalog.observe(() => this.onNodes.retry()));
+  }
+
+  /** A change that was applied is history, and needs no signature any more. @param listed as the store lists them */
+  #signedRecords(listed: readonly SignedRecord[]): SignedRecord[] {
     const open = this.open().flatMap(({ parts }) => parts.map(({ change }) => change));
-    const needed = new Set([...open, ...this.#records.unverified()].map(digestOf));
-    return (await this.#records.list()).map((record) => {
+    const unverified = this.store.log.unverified().map((edit) => this.onNodes.wantedWith(edit));
+    const awaited = unverified
+      .flatMap(sharesOf)
+      .filter((each) => this.byNode.statusOf(each).state !== "applied");
+    return listed.map((record): SignedRecord => {
       const isInEffect = record.isInEffect && record.problem === undefined;
-      if (!needed.has(record.digest)) return { ...record, isInEffect, isObsolete: true, remove: undefined };
+      const change = [...open, ...awaited].find(({ wanted }) => wanted.edit.digest === record.digest);
+      const spec = change?.wanted.spec;
+      if (change === undefined || spec === undefined)
+        return { ...record, isInEffect, isObsolete: true, remove: undefined };
       const description = `${record.description}, pending until its node has applied it`;
+      const shown = { ...record, description, isInEffect, isObsolete: false };
+      if (awaited.includes(change))
+        return { ...shown, keep: async (call) => void (await this.store.put(keyOf(spec), spec, call, {})) };
+      const { name, node } = change;
       return {
-        ...record,
-        description,
-        isInEffect,
-        isObsolete: false,
+        ...shown,
+        remove: (call) => this.#components.calls.call(cancelDeviceChange, { name, node }, call),
       };
     });
   }
-
-  /**
-   * The node compares these with its own file, so it refuses a change that rests on a forged copy of the device. An edit
-   * of an unapplied change replaces all that this one does, and its outcome.
-   */
-  #replacedBy(earlier: Change | undefined, shown: string): string[] {
-    if (earlier === undefined || this.#statusOf(earlier).state === "applied") return [shown];
-    const { part, replaces } = earlier;
-    const outcome = part === "name" ? fingerprintOfName(earlier) : fingerprintOf(wantedBy(earlier), part);
-    const chain = [...new Set([...replaces, outcome])];
-    if (!chain.includes(shown)) return [shown];
-    return chain.length > MAX_REPLACED ? chain.toSpliced(1, 1) : chain;
-  }
-
-  #statusOf(change: Change): NodeStatus {
-    return this.#statuses.of(change.node, keyOfChange(change), stampOf(change));
-  }
-
-  #draft(
-    { name, node, part }: Place & Pick<Change, "part">,
-    seen: PlannedDevice | undefined,
-    wanted: PlannedDevice | undefined,
-  ): Draft {
-    const earlier = this.#file.get(keyOfChange({ id: "", name, node, part }));
-    const draft = { name, node, part, replaces: this.#replacedBy(earlier, fingerprintOf(seen, part)) };
-    if (wanted === undefined) {
-      const labelsSeen = fingerprintOf(this.#components.catalog.publishedAt({ name, node }), "labels");
-      return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null, labelsSeen };
-    }
-    const { channels, id, intervalSeconds, resource, settings } = wanted;
-    const plan = JSON.parse(canonicalJson({ channels, intervalSeconds, resource })) as Change["plan"];
-    // An edit of a device that is on its way must not drop its protection.
-    const isOnItsWay = earlier?.id === id && this.#statusOf(earlier).state !== "applied";
-    const move =
-      wanted.move === undefined ? (isOnItsWay ? earlier.move : undefined) : canonicalJson(wanted.move);
-    const wiring = { plan, ...(move !== undefined && { move }) };
-    return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && wiring) };
-  }
-
-  /** Cancels a rename that an earlier release has left pending. Both names are the same if the device is gone. */
-  #renameDraft({ id, name: formerName, node }: Place & Pick<Change, "id">, name: string): Draft {
-    const draft = { id, name, formerName, node, part: "name", text: "" } as const;
-    const earlier = name === formerName ? undefined : this.#file.get(keyOfChange(draft));
-    return { ...draft, replaces: this.#replacedBy(earlier, fingerprintOfName({ id, name: formerName })) };
-  }
-
-  async #commit(
-    drafts: readonly Draft[],
-    call: CallContext,
-    beforeStoring?: () => Promise<void>,
-  ): Promise<void> {
-    const savedAt = new Date(this.#components.now()).toISOString();
-    const changes: Change[] = [];
-    for (const draft of drafts) {
-      const version = this.#records.newVersion(keyOfChange(draft));
-      changes.push(await this.#records.sign({ ...draft, savedAt, version }, call));
-    }
-    call.beginChange?.();
-    await beforeStoring?.();
-    for (const change of changes) await this.#records.keep(change);
-    this.#onChange();
-    for (const change of changes) await this.#records.publish(keyOfChange(change));
-  }
-
-  #onChange(): void {
-    const { catalog, network } = this.#components;
-    const isOpen = (change: Change) =>
-      change.node === network.self && receiptFor(this.#components, change) !== "applied";
-    if (!this.#isWatchingDevices && this.#file.values().some(isOpen)) {
-      this.#isWatchingDevices = true;
-      // A change that has failed may have lacked another device, or its pin.
-      this.#subscriptions.add(catalog.observe(() => void this.follower.catchUp()));
-    }
-    catalog.refresh();
-    void this.follower.catchUp();
-  }
 }
 
-function placeKey({ name, node }: Place): string {
-  return `${node}/${name}`;
+/** @param key see `keyOf` */
+function deviceIn(key: string): string {
+  return key.split("/").at(-2) ?? key;
 }

@@ -14,14 +14,6 @@ describeResourceContract("The labels of a device whose node is off", async () =>
   return {
     mesh: home.mesh,
     conflicts: async (at) => (await home.feature(at).conflicts?.()) ?? [],
-    copyCard(at) {
-      const useOldCard = home.mesh.node(at).copyCard();
-      const { text } = home.machine(at).changesFile;
-      return () => {
-        useOldCard();
-        home.machine(at).changesFile.text = text;
-      };
-    },
     async read(at) {
       const { room } = (await home.mesh.call(getDevice, { name }, { at })).settings;
       return room === undefined ? undefined : (Number(room) as Variant);

@@ -4,12 +4,14 @@ import type { NodeId } from "@pi-controller/schema";
 import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
 import { isOutput, type PendingChange } from "../contract/index.ts";
 import { infoOf } from "../device-info.ts";
-import { type Change, type DeviceRecord, withName } from "../records.ts";
+import { type DeviceRecord, withName } from "../records.ts";
 import { actionOf, isSatisfied, outcomeOf, replaces } from "./change.ts";
+import type { NodeChange } from "./node-changes.ts";
 import { moveOf, type PendingMove } from "./pending-move.ts";
+import type { Change } from "./resource.ts";
 
 export interface Unapplied {
-  readonly change: Change;
+  readonly change: NodeChange;
   readonly status: Exclude<NodeStatus, { state: "applied" }>;
 }
 
@@ -104,7 +106,7 @@ export function pendingOf(open: OpenChanges): PendingChange {
   const action = change.part === "name" ? "rename" : actionOf(change);
   return {
     change: moveAmong(open) === undefined ? action : "move-in",
-    since: change.savedAt,
+    since: change.wanted.edit.changedAt,
     ...(action === "rename" && published && { formerName: published.name }),
     ...status,
   };

@@ -1,13 +1,8 @@
-// What a device takes along to another node, and how that waits in a change while the node is down.
+// What a device takes along to another node, and how a change carries that.
 import { nodeIdSchema, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
-import {
-  arrivalSchema,
-  type Change,
-  deviceRecordSchema,
-  originalSchema,
-  runtimeValuesSchema,
-} from "../records.ts";
+import { arrivalSchema, deviceRecordSchema, originalSchema, runtimeValuesSchema } from "../records.ts";
+import type { Change } from "./resource.ts";
 
 const pendingMoveSchema = z.object({
   /** The node on which the device last ran, and its settings there. Cancelling the move returns to them. */

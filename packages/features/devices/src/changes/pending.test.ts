@@ -1,5 +1,6 @@
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import { isProblem } from "@pi-controller/feature/problems";
+import { ForgedEdits } from "@pi-controller/feature/testing";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import type { Board } from "@pi-controller/schema";
 import { savePending } from "@pi-controller/schema/save-pending";
@@ -14,13 +15,17 @@ import {
   operating,
   updateDevice,
 } from "../contract/index.ts";
-import { changesCollection, devicesCollection, keyOfChange } from "../records.ts";
+import { devicesCollection } from "../records.ts";
 import { DeviceMesh } from "../testing/device-mesh.ts";
-import { stampOf } from "./change.ts";
 import { receiptsCollection } from "./receipts.ts";
+import { type Change, changeResource, keyOnNode } from "./resource.ts";
 
 const LIMIT = { kind: "number", min: 0, max: 10 } as const;
 const SETTLE_MS = 20_000;
+
+function editsAt(home: DeviceMesh, at: string): ForgedEdits {
+  return new ForgedEdits(home.mesh.node(at), changeResource.kind);
+}
 
 /** `limit` is on c, which is off. */
 async function homeWithNodeOff(): Promise<DeviceMesh> {
@@ -98,14 +103,12 @@ describe("an edit of a device whose node is off", () => {
     const home = await homeWithNodeOff();
     await create(home, "level", LIMIT);
     await home.mesh.call(updateDevice, { name: "level", room: "Shed", allowPending: true });
-    const records = home.mesh.node("a").documents.mesh.collection(changesCollection);
-    const [labels, creation] = records.all().toSorted((one, other) => one.part.localeCompare(other.part));
+    const labelsFirst = editsAt(home, "a").all().toSorted((one, other) => one.id.localeCompare(other.id));
     // No other node is there to give it both changes at once.
     for (const node of ["a", "b"]) home.mesh.crash(node);
     await bringBack(home);
-    const own = home.mesh.node("c").documents.mesh.collection(changesCollection);
-    for (const change of [labels, creation].flatMap((each) => each ?? [])) {
-      await home.mesh.run(own.put(keyOfChange(change), change));
+    for (const change of labelsFirst) {
+      await home.mesh.run(editsAt(home, "c").put(change));
       await home.run(1_000);
     }
     expect(await home.mesh.call(getDevice, { name: "level" }, { at: "c" })).toMatchObject({ room: "Shed" });
@@ -137,8 +140,8 @@ describe("an edit of a device whose node is off", () => {
 
   it("is not applied again by an old card", async () => {
     const home = await homeWithNodeOff();
-    const { appliedChangesFile, changesFile, definitionsFile } = home.machine("c");
-    const card = [appliedChangesFile, changesFile, definitionsFile].map((file) => [file, file.text] as const);
+    const { appliedChangesFile, definitionsFile } = home.machine("c");
+    const card = [appliedChangesFile, definitionsFile].map((file) => [file, file.text] as const);
     const useOldDocuments = home.mesh.node("c").copyCard();
     await create(home, "offset", LIMIT);
     await bringBack(home);
@@ -292,12 +295,11 @@ describe("a member without a user's signature", () => {
   it("cannot change what a node runs", async () => {
     const home = await homeWithNodeOff();
     await edit(home, { max: 20 });
-    const records = home.mesh.node("b").documents.mesh.collection(changesCollection);
     await home.run(1_000);
-    for (const change of records.all()) {
-      const forged = { ...change, version: change.version + 1, text: JSON.stringify({ ...LIMIT, max: 99 }) };
-      await home.mesh.run(records.put(`${change.node}/limit/wiring`, forged));
-    }
+    const edits = editsAt(home, "b");
+    const genuine = edits.all()[0] ?? expect.unreachable();
+    const content = { ...genuine.content, text: JSON.stringify({ ...LIMIT, max: 99 }) };
+    await home.mesh.run(edits.put(edits.altered(genuine, { content, version: genuine.version + 1 })));
     await bringBack(home);
     expect((await shown(home, "c")).settings.max).not.toBe(99);
   });
@@ -307,15 +309,13 @@ describe("a member without a user's signature", () => {
     await edit(home, { max: 20 });
     await home.run(1_000);
     const { mesh } = home.mesh.node("b").documents;
-    for (const change of mesh.collection(changesCollection).all()) {
-      const [key, stamp] = [keyOfChange(change), stampOf(change)];
-      const failed = { ...stamp, problem: "The device was changed in the meantime" };
-      const report = outcome === "applied" ? { applied: stamp } : { failed };
-      await home.mesh.run(mesh.collection(reportsCollection(changesCollection)).put(key, report));
-      await home.mesh.run(
-        mesh.collection(receiptsCollection).put(key, { sealed: JSON.stringify({ key, ...stamp, outcome }) }),
-      );
-    }
+    const { content, digest, id: key, version } = editsAt(home, "b").all()[0] ?? expect.unreachable();
+    const stamp = { version, digest };
+    const failed = { ...stamp, problem: "The device was changed in the meantime" };
+    const reports = home.mesh.node("c").documents.own.collection(reportsCollection({ name: "devices" }));
+    await home.mesh.run(reports.put(key, outcome === "applied" ? { applied: stamp } : { failed }));
+    const receipt = { sealed: JSON.stringify({ key, ...stamp, outcome }), applied: digest };
+    await home.mesh.run(mesh.collection(receiptsCollection).put(keyOnNode(content as Change), receipt));
     await bringBack(home);
     const { pending, settings } = await shown(home);
     expect([settings.max, pending]).toEqual([20, undefined]);
@@ -358,14 +358,6 @@ describeResourceContract("The wiring of a device whose node is off", async () =>
     mesh: home.mesh,
     read,
     conflicts: async (at) => (await home.feature(at).conflicts?.()) ?? [],
-    copyCard(at) {
-      const useOldCard = home.mesh.node(at).copyCard();
-      const { text } = home.machine(at).changesFile;
-      return () => {
-        useOldCard();
-        home.machine(at).changesFile.text = text;
-      };
-    },
     async save(at, max) {
       const device = { name: "limit", node: home.id("d") };
       if (max === undefined) return home.mesh.call(deleteDevice, { ...device, force: true }, { at });

@@ -41,7 +41,7 @@ interface Creation extends Change {
   readonly values?: RuntimeValues | undefined;
   /** The node whose device of this name is about to be deleted. */
   readonly movedFrom?: NodeId | undefined;
-  /** Its settings there, for a move that has waited. */
+  /** Its settings there. */
   readonly formerSettings?: DeviceSettings | undefined;
   readonly original?: Original | undefined;
   readonly arrival?: Arrival | undefined;
@@ -216,13 +216,6 @@ export class DeviceEditor {
     });
   }
 
-  /** A device that is moved or restored keeps its meaning. */
-  #tripsByDefault(name: string, { movedFrom, original }: Pick<Creation, "movedFrom" | "original">): boolean {
-    const namesakes = this.#components.catalog.all().get(name);
-    const source = original ?? namesakes?.find(({ node }) => node === movedFrom)?.record;
-    return source === undefined || source.tripsByDefault === true;
-  }
-
   /** Only an edit that leaves the device running until it is stored can share a write. @param earlier as for `#admit` */
   async #admitEdit(
     update: DeviceUpdate,
@@ -334,8 +327,9 @@ export class DeviceEditor {
       revision: 1,
       ...(topicName !== undefined && { topicName }),
       ...(formerPlaces && { formerPlaces }),
+      // A device that is moved or restored keeps its meaning.
       ...(isOutput(settings.kind) &&
-        this.#tripsByDefault(name, { movedFrom, original }) && { tripsByDefault: true }),
+        (original === undefined || original.tripsByDefault) && { tripsByDefault: true }),
       ...authorship(settings, requester?.userId),
       ...(await this.#plan(name, settings)),
     };

@@ -5,7 +5,7 @@ import { manifest } from "../manifest.ts";
 import { storedDeviceSchema } from "../records.ts";
 import { DeviceMesh } from "../testing/device-mesh.ts";
 import { diskWith, MemoryFile } from "../testing/memory-files.ts";
-import { migrate } from "./index.ts";
+import { migrateFiles as migrate } from "./index.ts";
 
 const ID = "01J00000000000000000000000";
 const relay = { kind: "switch", gpio: 17 };
@@ -39,6 +39,15 @@ it("creates no files on a node without devices", async () => {
   const files = [new MemoryFile(), new MemoryFile()] as const;
   await migrateFiles(...files);
   expect(files.map(({ text }) => text)).toEqual([undefined, undefined]);
+});
+
+it("keeps what the node has applied of the changes that waited for it", async () => {
+  const entry = { version: 2, digest: "second", before: "seen", after: "none", lostLabels: { room: "Shed" } };
+  const file = Object.assign(new MemoryFile(), { text: JSON.stringify({ "a/pump/wiring": entry }) });
+  const state = memoryState(manifest, diskWith({ "device-changes-applied.json": file }));
+  await migrate({ state, paths: {}, logger: silentLogger });
+  const result = '{"before":"seen","after":"none","lostLabels":{"room":"Shed"}}';
+  expect(JSON.parse(file.text)).toEqual({ "a/pump/wiring": { version: 2, digest: "second", result } });
 });
 
 describe("the file of devices", () => {

@@ -33,16 +33,13 @@ function problemsOf({ membership }: Components, node: NodeId, devices: readonly 
 }
 
 function duplicateName({ membership }: Components, namesakes: Namesakes): Problem {
-  const [{ info, record }] = namesakes;
-  const isOneDevice = namesakes.every((each) => each.record.id === record.id);
+  const [{ info }] = namesakes;
   const nodeNames = namesakes.map(({ node }) => membership.nameOf(node)).sort();
   return {
     ...about({ info, neighbours: [], nodeName: membership.nameOf(info.node) }, "exists more than once"),
     key: `duplicate ${info.name}`,
     title: `Several nodes have a device named ${nameOf(info)}`,
     text: `They are ${nodeNames.join(" and ")}.`,
-    remedy: isOneDevice
-      ? `Its move is not finished. Name the node that it belongs on: pictl devices update ${nameOf(info)} --node NODE`
-      : "Delete all but one of these devices.",
+    remedy: "Delete all but one of these devices.",
   };
 }

@@ -3,7 +3,7 @@ import type { Finding, Problem, ProblemSource } from "@pi-controller/feature/pro
 import { asSentence } from "@pi-controller/feature/sentence";
 import type { Unsubscribe } from "@pi-controller/runtime";
 import type { DeviceCatalog } from "../catalog.ts";
-import type { ChangesLoader } from "../changes/loader.ts";
+import type { DeviceChanges } from "../changes/device-changes.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
 import { manifest } from "../manifest.ts";
 import type { DevicesContext } from "../ports.ts";
@@ -32,7 +32,7 @@ interface Components
   extends Pick<DevicesContext, "clock" | "documents" | "logger" | "membership" | "names" | "network">,
     UnfinishedComponents {
   readonly catalog: Pick<DeviceCatalog, "all">;
-  readonly changes: Pick<ChangesLoader, "loaded">;
+  readonly changes: Pick<DeviceChanges, "lostLabels" | "problems">;
   readonly directory: Pick<DeviceDirectory, "watchLocal">;
   readonly local: () => Pick<LocalDevices, "findings"> | undefined;
   readonly startup: () => Startup;
@@ -42,14 +42,11 @@ interface Components
 export function deviceProblems(components: Components): ProblemSource {
   const { catalog, changes, directory, local, membership, network } = components;
   return {
-    current: () => [
-      ...(local()?.findings() ?? withoutDevices(components)),
-      ...(changes.loaded?.lostLabels() ?? []),
-    ],
+    current: () => [...(local()?.findings() ?? withoutDevices(components)), ...changes.lostLabels()],
     async onRequest() {
       const all = [...catalog.all().values()];
       const devices = all.flat();
-      const problems = changes.loaded?.problems() ?? [];
+      const problems = changes.problems();
       if (devices.some(({ node }) => node !== network.self))
         problems.push(...(await import("./other-nodes.ts")).meshWideProblems(components, all));
       if (devices.length > 0 && membership.all().length > 1)

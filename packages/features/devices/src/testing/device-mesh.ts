@@ -25,7 +25,6 @@ import "../api/cancel.ts";
 import "../api/devices-api.ts";
 import "../api/move.ts";
 import "../api/pending.ts";
-import "../changes/device-changes.ts";
 import "../kinds/formula.ts";
 import "../kinds/script.ts";
 import "../local/local-devices.ts";
@@ -49,7 +48,6 @@ interface Machine {
   readonly definitionsFile: MemoryFile;
   readonly statesFile: MemoryFile;
   readonly snapshotsFile: MemoryFile;
-  readonly changesFile: MemoryFile;
   readonly appliedChangesFile: MemoryFile;
   readonly reportKeysFile: MemoryFile;
   readonly revocationsFile: MemoryFile;
@@ -136,7 +134,6 @@ export class DeviceMesh {
       definitionsFile: new MemoryFile(),
       statesFile: new MemoryFile(),
       snapshotsFile: new MemoryFile(),
-      changesFile: new MemoryFile(),
       appliedChangesFile: new MemoryFile(),
       reportKeysFile: new MemoryFile(),
       revocationsFile: new MemoryFile(),
@@ -236,7 +233,6 @@ export class DeviceMesh {
         "devices.json": machine.definitionsFile,
         "device-states.json": machine.statesFile,
         "snapshots.json": machine.snapshotsFile,
-        "device-changes.json": machine.changesFile,
         "device-changes-applied.json": machine.appliedChangesFile,
         "report-keys.json": machine.reportKeysFile,
         "report-url-revocations.json": machine.revocationsFile,

@@ -1,16 +1,14 @@
 import { type StateSamples, stateSample } from "@pi-controller/feature/testing";
-import { changesFormat } from "../changes/device-changes.ts";
 import { appliedFormat } from "../changes/follower.ts";
 import type { DeviceSettings } from "../contract/index.ts";
 import { definitionsFormat } from "../local/definitions.ts";
 import { statesFormat } from "../local/saved-states.ts";
 import type { manifest } from "../manifest.ts";
-import type { Change, DeviceRecord } from "../records.ts";
+import type { DeviceRecord } from "../records.ts";
 import { revocationsFormat } from "../report-revocations.ts";
 import { reportKeysFormat } from "../report-urls.ts";
 import { snapshotsFormat } from "../snapshots/inheritance.ts";
 
-const NODE_ID = "node-id-a";
 const since = new Date(0).toISOString();
 const at = { wallMs: 0, bootId: "first", uptimeMs: 9_000 };
 const trip = { cause: "time-limit", text: "tripped because it reached its time limit", since };
@@ -26,24 +24,10 @@ function relay(name: string, gpio: number, settings: Partial<DeviceSettings> = {
   };
 }
 
-function deletionOf(name: string): Change {
-  const stamp = { version: 1, savedAt: since, signature: "signed" };
-  return {
-    node: NODE_ID,
-    name,
-    part: "wiring",
-    id: "1".repeat(26),
-    text: null,
-    replaces: ["seen"],
-    ...stamp,
-  };
-}
-
 export const stateSamples: StateSamples<typeof manifest> = {
-  changes: stateSample(changesFormat, [deletionOf("lamp"), deletionOf("heater")]),
   appliedChanges: stateSample(appliedFormat, [
-    { version: 1, digest: "first", before: "seen", after: "none" },
-    { version: 2, digest: "second", before: "none", after: "made" },
+    { version: 1, digest: "first", result: '{"before":"seen","after":"none"}' },
+    { version: 2, digest: "second", result: '{"before":"none","after":"made"}' },
   ]),
   definitions: stateSample(definitionsFormat, [
     relay("lamp", 17),

@@ -58,7 +58,7 @@ export async function applyEdit(
   due: DueRule,
   { failed, noteResult }: Attempt<RuleEdit>,
 ): Promise<string | null | undefined> {
-  const { isLeaving, nodes, rules } = components;
+  const { nodes, rules } = components;
   const change = changeOf(due);
   const { name } = change;
   if (change.rule !== undefined && specOfChange(change) === undefined)
@@ -69,8 +69,7 @@ export async function applyEdit(
     requireBlocks(others, ended, "It keeps blocking");
     requireBlocks(others, outputsSetBy(change, nodes.self), "It does not let this version set");
     if (ended.length > 0 && isBlockOnItsWay(components, due)) return undefined;
-    // An output that has moved keeps its block here until it is gone.
-    if (ended.some((output) => isLeaving?.(output))) return undefined;
+    if (ended.some((output) => isStillHere(components, change, output))) return undefined;
     await carryOut(components, due, noteResult);
   }
   return fingerprintOf(rules.held(name)?.spec);
@@ -175,6 +174,12 @@ function requireBlocks(
         `${consequence} ${output} until it can run the rule ${change.name}`,
       );
   }
+}
+
+/** An output that has moved or was deleted keeps its block here until it is gone, even if its move is then taken back. */
+function isStillHere({ devices, isLeaving, nodes }: Components, change: Change, output: string): boolean {
+  const isBlockedElsewhere = blockedOutputsOf(specOfChange(change)).includes(output);
+  return isLeaving?.(output) === true || (isBlockedElsewhere && devices.get(output)?.node === nodes.self);
 }
 
 /** Whether a blocking rule moves away from this node, and has not arrived on all its new ones. */

@@ -34,7 +34,14 @@ it("finds every declaration in a contract", () => {
     /const (\w+) = (?:plainKind\(\s*)?defineResource\(/g,
   );
   // Users change these only through their features' own procedures, such as `devices.rename`.
-  const internal = ["appInvitations", "composeApps", "deploymentRecords", "deviceChanges", "deviceNames"];
+  const internal = [
+    "appInvitations",
+    "composeApps",
+    "deploymentRecords",
+    "deviceChanges",
+    "deviceNames",
+    "reportRevocations",
+  ];
   expect([...declared.map(({ exportedAs }) => exportedAs), ...internal].toSorted()).toEqual(names.toSorted());
 });
 

@@ -76,7 +76,7 @@ export function devicesFeature(
     if (newerCopy !== undefined) await urls.revokeAll();
   }
 
-  return withResources<DevicesFeature>([changes.store], {
+  return withResources<DevicesFeature>([changes.store, urls.revocations.store], {
     directory,
     bootLevels: {
       wanted: () => local.loaded?.bootLevels.wanted() ?? [],
@@ -100,13 +100,7 @@ export function devicesFeature(
       discover,
       ...changes.onNodes.procedures,
     ],
-    signedRecords: [
-      deletions,
-      {
-        kind: "report-url-revocation",
-        list: async () => (await urls.loader.ifUsed())?.revocations.records.list() ?? [],
-      },
-    ],
+    signedRecords: [deletions],
     conflicts: async () => changes.conflicts(),
     services: [
       deletions,

@@ -86,13 +86,6 @@ export const manifest = defineManifest({
       needsRealDisk: true,
       ifLost: "this node's sensors need new report URLs",
     },
-    /** The signed revocations of report URLs, for the sensors of all nodes. */
-    revocations: {
-      name: "report-url-revocations.json",
-      backup: { part: "report-urls" },
-      whenFull: "spill",
-      ifLost: "the revocations of report URLs are read from the mesh's shared data again",
-    },
     /** The state of this node's rules and devices at an orderly stop. The next start removes it. */
     snapshots: {
       name: "snapshots.json",

@@ -6,7 +6,6 @@ import {
   protectionSchema,
 } from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
-import { lineageField } from "@pi-controller/feature/lineage";
 import {
   dnsLabelSchema,
   type NodeId,
@@ -184,21 +183,3 @@ export const savedKeySchema = z.object({
   createdAt: timestampSchema,
 });
 export type SavedKey = z.infer<typeof savedKeySchema>;
-
-/** A user's revocation of a sensor's report URLs, by device id, in the mesh document. */
-export const revocationSchema = z.object({
-  device: z.string().max(64),
-  /** The sensor's name at the time, on which the signer's right depends. */
-  name: z.string().max(256),
-  /** Keys that were created up to this Unix time in ms are revoked. So a higher version includes all lower ones. */
-  version: z.int().nonnegative().max(Date.UTC(9999, 0)),
-  savedAt: timestampSchema,
-  ...lineageField,
-  signature: z.string().max(8_192),
-});
-export type Revocation = z.infer<typeof revocationSchema>;
-export const revocationsCollection = defineCollection({
-  name: "report-url-revocations",
-  backup: { part: "report-urls" },
-  schema: revocationSchema,
-});

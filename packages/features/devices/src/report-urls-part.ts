@@ -1,6 +1,7 @@
-// Loads the report URLs on first use, or at startup if this node has some or the mesh has a revocation.
+// Loads the report URLs on first use, or at startup if this node has some.
 import type { BackupPart } from "@pi-controller/feature/backup";
-import { RecordLoader } from "@pi-controller/feature/lazy-service";
+import { LazyService } from "@pi-controller/feature/lazy-service";
+import type { ResourceContext } from "@pi-controller/feature/resources";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, type Service } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -10,7 +11,8 @@ import * as contract from "./contract/index.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import { adoptKeyAtOwner } from "./owner-procedures.ts";
 import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
-import { revocationsCollection, type SavedKey, savedKeySchema } from "./records.ts";
+import { type SavedKey, savedKeySchema } from "./records.ts";
+import { Revocations } from "./report-revocations.ts";
 import type { ReportUrlRecovery } from "./report-url-recovery.ts";
 import type { ReportUrls } from "./report-urls.ts";
 import { isOnNewCard } from "./saved-device.ts";
@@ -22,24 +24,24 @@ interface ReportUrlComponents extends DevicesContext {
 }
 
 export function reportUrlPart(
-  components: ReportUrlComponents,
+  components: ReportUrlComponents & ResourceContext,
   ports: ReportUrlPorts | undefined,
 ): Pick<ReportUrls, "accept" | "inherit" | "revokeAll"> & {
   readonly procedures: Implementation[];
-  readonly loader: RecordLoader<ReportUrls>;
+  readonly loader: Service;
+  readonly revocations: Revocations;
   readonly service: Service;
   readonly backupPart: BackupPart<SavedKey[]>;
 } {
-  const { catalog, documents, logger, network, state } = components;
+  const { catalog, logger, network, state } = components;
   const { createReportUrl, getReportUrl, revokeReportUrl } = contract;
-  const source = {
-    logger,
-    published: () => documents.mesh.collection(revocationsCollection),
-    isStored: () => ports !== undefined && (state.exists("reportKeys") || state.exists("revocations")),
-  };
-  const loader = new RecordLoader("report URLs", source, async () => {
+  const revocations = new Revocations(components, async (id) => {
+    const urls = await load();
+    return components.membership.all().flatMap((node) => urls.copyOf(id, node) ?? []);
+  });
+  const loader: LazyService<ReportUrls> = new LazyService("report URLs", async () => {
     if (ports === undefined) throw new MeshError("UNIMPLEMENTED", "This node has no report URLs");
-    return new (await import("./report-urls.ts")).ReportUrls({ ...components, ...ports });
+    return new (await import("./report-urls.ts")).ReportUrls({ ...components, ...ports, revocations });
   });
   const load = (): Promise<ReportUrls> => loader.load();
   async function requestsFor(name: string): Promise<ReportUrlRequests> {
@@ -58,12 +60,17 @@ export function reportUrlPart(
     inherit: async (...sensor) => ports && (await load()).inherit(...sensor),
     revokeAll: async () => ports && (await load()).revokeAll(),
     loader,
+    revocations,
     service: backgroundService("report URLs startup", async (subscriptions) => {
       subscriptions.add(
         network.handle(KEYED_REPORT_METHOD, async ({ payload }) => (await load()).answerForwarded(payload)),
       );
+      if (ports === undefined || !state.exists("reportKeys")) return;
       // The copies lag behind the file if the last peer could not publish them.
-      await loader.loaded?.publish();
+      await load().then(
+        (urls) => urls.publish(),
+        (error: unknown) => logger.warn({ error }, "Could not load the report URLs"),
+      );
     }),
     procedures: [
       implement(adoptKeyAtOwner, async ({ name, saved }, call) => (await load()).adopt(name, saved, call)),

@@ -1,8 +1,11 @@
 import { hash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { ForgedEdits } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
+import * as z from "zod";
 import { createReportUrl, getDevice, getReportUrl, revokeReportUrl } from "./contract/index.ts";
-import { revocationsCollection } from "./records.ts";
+import { reportRevocations } from "./report-revocations.ts";
 import { keysCollection } from "./report-urls.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
 
@@ -104,12 +107,30 @@ describe("revoking a report URL", () => {
       await home.mesh.clock.advance(1_000);
       home.mesh.crash("b");
       await copies.put(old.device, old);
-      await home.mesh.node("b").documents.mesh.collection(revocationsCollection).delete(old.device);
+      await new ForgedEdits(home.mesh.node("b"), reportRevocations.kind).deleteAll();
       home.mesh.mergeDocuments();
       await home.update(name, { node: home.id("c") });
       await expect(report("c", 1)).rejects.toMatchObject(refused);
     },
   );
+
+  it("still counts if release 0.4.0 has saved it", async () => {
+    const { home, report } = await start();
+    const { createdAt, device } =
+      home.mesh.node("b").documents.own.collection(keysCollection).all()[0] ?? expect.unreachable();
+    const fields = { device, name, savedAt: createdAt, version: Date.parse(createdAt) };
+    const digest = hash("sha256", canonicalJson({ kind: "report URL revocation", ...fields }));
+    const signature = await home.mesh.caller().signIntent(digest, 1_000);
+    const records = { name: "report-url-revocations", schema: z.looseObject({}) };
+    await home.mesh.run(
+      home.mesh
+        .node("a")
+        .documents.mesh.collection(records)
+        .put(device, { ...fields, signature }),
+    );
+    await home.run(1_000);
+    await expect(report("b", 1)).rejects.toMatchObject(refused);
+  });
 
   it("does not affect a later URL, even if the clock was set back", async () => {
     const { home } = await start();

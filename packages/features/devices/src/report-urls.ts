@@ -4,7 +4,7 @@ import { canonicalJson, defineCollection } from "@pi-controller/document";
 import { type StateList, stateList } from "@pi-controller/feature/state";
 import { answerRequest, askPeer, peerMethod } from "@pi-controller/mesh";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import type { Service } from "@pi-controller/runtime";
+import { Reconciler, type Service, Subscriptions } from "@pi-controller/runtime";
 import { MeshError, type NodeId, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { CatalogEntry, DeviceCatalog } from "./catalog.ts";
@@ -12,13 +12,14 @@ import { type getReportUrl, type ReportedValues, reportValues } from "./contract
 import type { LocalDevices } from "./local/local-devices.ts";
 import type { DevicesContext, ReportUrlPorts } from "./ports.ts";
 import type { DeviceRecord, SavedKey } from "./records.ts";
-import { Revocations } from "./report-revocations.ts";
+import type { Revocations } from "./report-revocations.ts";
 import { deviceNotFound, deviceTakesNoReports, KEYED_REPORT_METHOD } from "./states.ts";
 
 interface Components extends ReportUrlPorts, DevicesContext {
   readonly catalog: Pick<DeviceCatalog, "entries">;
   /** Undefined on a node without devices. */
   readonly local: () => Pick<LocalDevices, "acceptReport" | "listed"> | undefined;
+  readonly revocations: Revocations;
 }
 
 interface Placed {
@@ -68,22 +69,30 @@ export class ReportUrls implements Service {
   readonly revocations: Revocations;
   readonly #components: Components;
   readonly #file: StateList<Key>;
+  readonly #erasing: Reconciler;
+  readonly #subscriptions = new Subscriptions();
 
   constructor(components: Components) {
     this.#components = components;
     this.#file = components.state.open("reportKeys", reportKeysFormat);
-    this.revocations = new Revocations(components, {
-      published: (id) => components.membership.all().flatMap((node) => this.copyOf(id, node) ?? []),
-      eraseRevoked: () => this.#eraseRevoked(),
+    this.revocations = components.revocations;
+    this.#erasing = new Reconciler(components, {
+      pass: () => this.#eraseRevoked(),
+      failureMessage: "Could not erase the keys of revoked report URLs",
     });
   }
 
-  start(): Promise<void> {
-    return this.revocations.start();
+  async start(): Promise<void> {
+    const { store } = this.revocations;
+    await store.log.adopt();
+    this.#subscriptions.add(store.observe(() => this.#erasing.trigger()));
+    this.#erasing.trigger();
   }
 
-  stop(): Promise<void> {
-    return this.revocations.records.stop();
+  async stop(): Promise<void> {
+    this.#subscriptions.end();
+    this.#erasing.stop();
+    await this.#erasing.settled();
   }
 
   async create(name: string, { beginChange, requester }: CallContext): Promise<{ url: string }> {
@@ -96,7 +105,7 @@ export class ReportUrls implements Service {
     const earlier = (await this.#read())
       .filter(({ device }) => device === id)
       .map(({ createdAt }) => Date.parse(createdAt));
-    const lastMs = Math.max(this.revocations.latest(id)?.version ?? 0, ...earlier);
+    const lastMs = Math.max(this.revocations.latest(id)?.upToMs ?? 0, ...earlier);
     const stored = {
       device: id,
       sha256: hash("sha256", key),

@@ -5,17 +5,29 @@ import { stateList, stateMap } from "@pi-controller/feature/state";
 import * as z from "zod";
 import { changeResource } from "../changes/resource.ts";
 import type { manifest } from "../manifest.ts";
+import { reportRevocations } from "../report-revocations.ts";
 import { currentApplied, formerChanges } from "./changes.ts";
+import { formerRevocations } from "./revocations.ts";
 import { currentState } from "./saved-states.ts";
 import { currentDevices } from "./stored-devices.ts";
 
-const changesFile: FormerFile = { name: "device-changes.json" };
-export const formerFiles = [changesFile];
+/** This node's copies of signed records. */
+const COPIES = [
+  { file: { name: "device-changes.json" }, kind: changeResource.kind, formerly: formerChanges },
+  {
+    file: { name: "report-url-revocations.json" },
+    kind: reportRevocations.kind,
+    formerly: formerRevocations,
+  },
+];
+export const formerFiles: readonly FormerFile[] = COPIES.map(({ file }) => file);
 
 export async function migrate(context: ImportContext & MigrationContext<typeof manifest>): Promise<void> {
-  const changes = context.openFormer(changesFile, stateMap(z.unknown()));
-  await changes.load();
-  await importOwnCopy(context.ownEdits, changeResource.kind, formerChanges, changes.values());
+  for (const { file, formerly, kind } of COPIES) {
+    const records = context.openFormer(file, stateMap(z.unknown()));
+    await records.load();
+    await importOwnCopy(context.ownEdits, kind, formerly, records.values());
+  }
   await migrateFiles(context);
 }
 

@@ -50,7 +50,6 @@ interface Machine {
   readonly snapshotsFile: MemoryFile;
   readonly appliedChangesFile: MemoryFile;
   readonly reportKeysFile: MemoryFile;
-  readonly revocationsFile: MemoryFile;
   bootId: string;
 }
 
@@ -136,7 +135,6 @@ export class DeviceMesh {
       snapshotsFile: new MemoryFile(),
       appliedChangesFile: new MemoryFile(),
       reportKeysFile: new MemoryFile(),
-      revocationsFile: new MemoryFile(),
       bootId: "first",
     };
     this.#machines.set(this.id(node), machine);
@@ -235,7 +233,6 @@ export class DeviceMesh {
         "snapshots.json": machine.snapshotsFile,
         "device-changes-applied.json": machine.appliedChangesFile,
         "report-keys.json": machine.reportKeysFile,
-        "report-url-revocations.json": machine.revocationsFile,
       }),
       context,
     );

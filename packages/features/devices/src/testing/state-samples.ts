@@ -5,7 +5,6 @@ import { definitionsFormat } from "../local/definitions.ts";
 import { statesFormat } from "../local/saved-states.ts";
 import type { manifest } from "../manifest.ts";
 import type { DeviceRecord } from "../records.ts";
-import { revocationsFormat } from "../report-revocations.ts";
 import { reportKeysFormat } from "../report-urls.ts";
 import { snapshotsFormat } from "../snapshots/inheritance.ts";
 
@@ -43,10 +42,6 @@ export const stateSamples: StateSamples<typeof manifest> = {
       createdAt: since,
     },
     { device: "2".repeat(26), sha256: "b".repeat(64), createdBy: "kim", userId: null, createdAt: since },
-  ]),
-  revocations: stateSample(revocationsFormat, [
-    { device: "1".repeat(26), name: "pond", version: 1, savedAt: since, signature: "signed" },
-    { device: "2".repeat(26), name: "lake", version: 2, savedAt: since, signature: "signed" },
   ]),
   snapshots: stateSample(snapshotsFormat, [
     {

@@ -71,6 +71,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   const home: HomeFeatures = createHomeFeatures(member, context, {
     jobs,
     pins: pins.local,
+    reservationsOf: (node) => pins.remote.recordsOf(node),
     findings: mesh.problems.findings,
     downtimeOf: machine.power.downtimeOf,
     takeDown: machine.power.runForRule,

@@ -46,6 +46,7 @@ export interface HomePorts {
     readonly triggers: RulesPorts["jobs"] & RuleSignaturesPorts["jobs"];
   };
   readonly pins: PinsFeature["local"];
+  readonly reservationsOf: NonNullable<DevicesPorts["reservationsOf"]>;
   readonly findings: AlertsPorts["findings"];
   readonly downtimeOf: AlertsPorts["downtimeOf"];
   readonly takeDown: NonNullable<RulesPorts["power"]>["run"];
@@ -70,11 +71,8 @@ export interface HomeFeatures {
 
 type DevicesContext = FeatureContext<typeof manifests.devices>;
 
-export function createHomeFeatures(
-  member: Member,
-  context: ContextFactory,
-  { downtimeOf, findings, isBeingReplaced, isTakingOver, labels, pins, jobs, takeDown }: HomePorts,
-): HomeFeatures {
+export function createHomeFeatures(member: Member, context: ContextFactory, ports: HomePorts): HomeFeatures {
+  const { downtimeOf, findings, isBeingReplaced, isTakingOver, labels, pins, jobs, takeDown } = ports;
   const sensors = sensorsFeature(context(manifests.sensors), { pins: pins.owner });
   const views: ViewsFeature = viewsFeature(context(manifests.views), {
     deviceOf: (name) => devices.directory.get(name),
@@ -89,6 +87,7 @@ export function createHomeFeatures(
   const devices: DevicesFeature = devicesFeature(devicesContext, {
     deviceNames: deviceNames.names,
     pins,
+    reservationsOf: ports.reservationsOf,
     editBootLevels: (edit) => bootLevels.edit(edit),
     broker: (use) => mqtt.broker(use),
     commands: jobs.sensorCommands,

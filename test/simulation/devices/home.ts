@@ -43,12 +43,11 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type Board, MeshError, type Rule, rulesAllow } from "@pi-controller/schema";
 import { expect, onTestFinished, vi } from "vitest";
 import type * as z from "zod";
-import { diskWith } from "../../../packages/features/devices/src/testing/memory-files.ts";
 // Members import this on first use, which would take real time.
 import "../../../packages/features/devices/src/migrations/pending-rename.ts";
 import { watchedPins } from "../gpio/watched-pins.ts";
 import { GuardedBoard } from "./guarded-board.ts";
-import { type Machine, newMachine } from "./machine.ts";
+import { diskOf, type Machine, newMachine } from "./machine.ts";
 import { MemoryBroker } from "./memory-broker.ts";
 import { noAlerts } from "./no-alerts.ts";
 import { startingAtZero } from "./process-clock.ts";
@@ -361,14 +360,7 @@ export class Home {
         observe: (listener: () => void) => this.#trust.on(listener),
       },
     };
-    const disk = diskWith({
-      "devices.json": machine.definitionsFile,
-      "device-states.json": machine.statesFile,
-      "device-changes-applied.json": machine.appliedDeviceChangesFile,
-      "rules.json": machine.rulesFile,
-      "rule-changes-applied.json": machine.appliedChangesFile,
-      "snapshots.json": machine.snapshotsFile,
-    });
+    const disk = diskOf(machine);
     const ofStores = {
       nodes: {
         self: network.self,
@@ -393,6 +385,7 @@ export class Home {
       editBootLevels: (edit) =>
         machine.bootLevelsFile.write(JSON.stringify(edit(JSON.parse(machine.bootLevelsFile.text ?? "[]")))),
       lastRanAtMs: this.lastRanAtMs,
+      reservationsOf: (node) => documents.node(node).collection(reservationsCollection).all(),
       rules: {
         blocks: (removedNode) => rules.blocks(removedNode),
         references: () => rules.references(),

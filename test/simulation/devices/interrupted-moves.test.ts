@@ -69,7 +69,12 @@ it("repeating a move finishes it, at whichever step it was interrupted", async (
     const { duplicates, node: holder } = await home.call(getDevice, { name });
     const isHalfDone = holder === nodeIdOf(node) && !isDone;
     const { warnings } = await home.finish(move(home, contextOf()));
-    expect([isListed, duplicates, warnings, lapses.flat()], `step ${step}`).toEqual([isHalfDone, undefined, undefined, []]);
+    expect([isListed, duplicates, warnings, lapses.flat()], `step ${step}`).toEqual([
+      isHalfDone,
+      undefined,
+      undefined,
+      [],
+    ]);
     expect(await runsOnceUnblocked(home, name), `step ${step}`).toEqual({
       node: nodeIdOf(node),
       protection: { rules: ["dry-run"], blocks: [] },

@@ -1,6 +1,6 @@
 // What a simulated node keeps across its processes.
 import { MemoryEdits } from "@pi-controller/feature/testing/memory-edits";
-import { MemoryFile } from "../../../packages/features/devices/src/testing/memory-files.ts";
+import { diskWith, MemoryFile } from "../../../packages/features/devices/src/testing/memory-files.ts";
 
 export interface Machine {
   readonly definitionsFile: MemoryFile;
@@ -30,4 +30,15 @@ export function newMachine(): Machine {
     bootId: "first",
     clockErrorMs: 0,
   };
+}
+
+export function diskOf(machine: Machine): ReturnType<typeof diskWith> {
+  return diskWith({
+    "devices.json": machine.definitionsFile,
+    "device-states.json": machine.statesFile,
+    "device-changes-applied.json": machine.appliedDeviceChangesFile,
+    "rules.json": machine.rulesFile,
+    "rule-changes-applied.json": machine.appliedChangesFile,
+    "snapshots.json": machine.snapshotsFile,
+  });
 }

@@ -1,6 +1,7 @@
 // What the tests of moves share.
-import { type Device, updateDevice } from "@pi-controller/devices/contract";
+import { type Device, listDevices, updateDevice } from "@pi-controller/devices/contract";
 import { nodeIdOf } from "@pi-controller/pins/testing";
+import { listRules } from "@pi-controller/rules/contract";
 import { expect } from "vitest";
 import { Home } from "./home.ts";
 
@@ -53,4 +54,43 @@ export async function expectToRunOnceUnblocked(home: Home, name: string): Promis
   await home.set("dry", "off");
   await home.run(2_000);
   expect((await home.state(name)).values).toEqual({ on: 1 });
+}
+
+/** Brings the node back. @returns the lapses of its pumps, as `watchExposure` records them */
+export type Return = () => Promise<string[]>;
+
+export async function switchOff(home: Home, node: number): Promise<Return> {
+  home.kill(node);
+  await home.run(GONE_MS);
+  return async () => {
+    const caughtUp = Promise.withResolvers<void>();
+    home.machine(node).bootId = "second";
+    home.caughtUp = caughtUp.promise;
+    await home.begin(node);
+    const lapses = watchExposure(home, node);
+    await home.mesh.connectAll();
+    await home.run(20);
+    caughtUp.resolve();
+    await home.run(GONE_MS);
+    return lapses;
+  };
+}
+
+/** For a home of three nodes. */
+export async function cutOff(home: Home, node: number): Promise<Return> {
+  const lapses = watchExposure(home, node);
+  home.mesh.hub.partition([[nodeIdOf(node)], [0, 1, 2].filter((each) => each !== node).map(nodeIdOf)]);
+  await home.run(GONE_MS);
+  return async () => {
+    home.mesh.hub.healAll();
+    await home.mesh.connectAll();
+    await home.run(GONE_MS);
+    return lapses;
+  };
+}
+
+export async function expectNothingPending(home: Home): Promise<void> {
+  const { items, unlisted = [] } = await home.call(listDevices, {});
+  const all = [...items, ...unlisted, ...(await home.call(listRules, {})).items];
+  expect([all.flatMap(({ pending }) => pending ?? []), await home.problems()]).toEqual([[], []]);
 }

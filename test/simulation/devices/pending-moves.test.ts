@@ -8,12 +8,16 @@ import {
   updateDevice,
 } from "@pi-controller/devices/contract";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
-import { createRule, listRules } from "@pi-controller/rules/contract";
+import { createRule } from "@pi-controller/rules/contract";
 import { DAY_MS } from "@pi-controller/schema";
 import { NEEDS_PENDING } from "@pi-controller/schema/save-pending";
 import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
-import { ABSENT, fingerprintOf, fingerprintOfName } from "../../../packages/features/devices/src/changes/change.ts";
+import {
+  ABSENT,
+  fingerprintOf,
+  fingerprintOfName,
+} from "../../../packages/features/devices/src/changes/change.ts";
 import { keyOnNode } from "../../../packages/features/devices/src/changes/resource.ts";
 import {
   digestOfFormer,
@@ -23,50 +27,21 @@ import {
 import { devicesCollection } from "../../../packages/features/devices/src/records.ts";
 import { Home } from "./home.ts";
 import {
+  cutOff,
+  expectNothingPending,
   expectToRunOnceUnblocked,
   GONE_MS,
   homeWithBlockedPump,
   move,
   pulse,
+  type Return,
+  switchOff,
   WATER,
   watchExposure,
 } from "./moves.ts";
 
 const PENDING = { allowPending: true } as const;
 const AIR = { kind: "sensor", chip: "ds18b20", serial: "28-0316a279b1ff" } as const;
-
-/** Brings the node back. @returns the lapses of its pumps, as `watchExposure` records them */
-type Return = () => Promise<string[]>;
-
-async function switchOff(home: Home, node: number): Promise<Return> {
-  home.kill(node);
-  await home.run(GONE_MS);
-  return async () => {
-    const caughtUp = Promise.withResolvers<void>();
-    home.machine(node).bootId = "second";
-    home.caughtUp = caughtUp.promise;
-    await home.begin(node);
-    const lapses = watchExposure(home, node);
-    await home.mesh.connectAll();
-    await home.run(20);
-    caughtUp.resolve();
-    await home.run(GONE_MS);
-    return lapses;
-  };
-}
-
-/** For a home of three nodes. */
-async function cutOff(home: Home, node: number): Promise<Return> {
-  const lapses = watchExposure(home, node);
-  home.mesh.hub.partition([[nodeIdOf(node)], [0, 1, 2].filter((each) => each !== node).map(nodeIdOf)]);
-  await home.run(GONE_MS);
-  return async () => {
-    home.mesh.hub.healAll();
-    await home.mesh.connectAll();
-    await home.run(GONE_MS);
-    return lapses;
-  };
-}
 
 async function plantOldChange(home: Home, change: Omit<FormerChange, "signature">): Promise<void> {
   const signature = await contextOf().signIntent(digestOfFormer(change), DAY_MS);
@@ -101,12 +76,6 @@ async function plantOldRename(home: Home, from = "pump", to = "well-pump"): Prom
 
 function moveLater(home: Home, name = "pump") {
   return home.call(updateDevice, { name, node: nodeIdOf(2), gpio: 22, ...PENDING });
-}
-
-async function expectNothingPending(home: Home): Promise<void> {
-  const { items, unlisted = [] } = await home.call(listDevices, {});
-  const all = [...items, ...unlisted, ...(await home.call(listRules, {})).items];
-  expect([all.flatMap(({ pending }) => pending ?? []), await home.problems()]).toEqual([[], []]);
 }
 
 const OUTAGES = [
@@ -215,7 +184,8 @@ describe("a move that release 0.4.0 has left pending", () => {
     await home.add("pump", { kind: "switch", gpio: 17 }, 1);
     const returns = [await switchOff(home, 1), await switchOff(home, 2)];
     const { documents } = home.mesh.peer(0);
-    const record = documents.node(nodeIdOf(1)).collection(devicesCollection).get("pump") ?? expect.unreachable();
+    const record =
+      documents.node(nodeIdOf(1)).collection(devicesCollection).get("pump") ?? expect.unreachable();
     const { channels, id, resource, settings } = record;
     const shared = { id, name: "pump", part: "wiring" as const, savedAt: new Date(0).toISOString() };
     await plantOldChange(home, {
@@ -246,26 +216,6 @@ describe("a move that release 0.4.0 has left pending", () => {
       state: { status: "ok" },
     });
   });
-});
-
-it("a deletion still reaches its node after the name is given to a device on another node that is off", async () => {
-  const home = await Home.start(3);
-  await home.add("pump", { kind: "switch", gpio: 17 }, 1);
-  const returns = [await switchOff(home, 1), await switchOff(home, 2)];
-  await home.call(deleteDevice, { name: "pump", force: true });
-  await home.call(createDevice, { name: "pump", node: nodeIdOf(2), kind: "number", ...PENDING });
-  for (const bringBack of returns) await bringBack();
-  await expectNothingPending(home);
-});
-
-it("does not replace the pending change of a namesake on another node", async () => {
-  const home = await Home.start(3, { isConnected: false });
-  for (const node of [1, 2]) await home.add("pump", { kind: "switch", gpio: 17 }, node);
-  await home.mesh.connectAll();
-  for (const node of [1, 2]) await switchOff(home, node);
-  const edit = (node: number) => home.call(updateDevice, { name: "pump", node: nodeIdOf(node), gpio: 22, ...PENDING });
-  await edit(1);
-  await expect(edit(2)).rejects.toThrow("Cancel that first");
 });
 
 it("keeps the block of an output whose move is taken back before its rules are", async () => {

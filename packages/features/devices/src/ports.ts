@@ -225,6 +225,8 @@ export interface DevicesPorts {
   /** Changes the levels that the firmware drives at boot. It does nothing without a config.txt. */
   readonly editBootLevels?: (edit: (levels: readonly BootLevel[]) => readonly BootLevel[]) => Promise<void>;
   readonly pins: DevicePins;
+  /** The reservations that a node has published. Without it, only other devices keep a pin of a node that is down. */
+  readonly reservationsOf?: (node: NodeId) => readonly ReservationRecord[];
   readonly sensors: Sensors;
   readonly machineTime: MachineTime;
   /** When this node was last running before this start, in ms since 1970. It can be an hour too early. */

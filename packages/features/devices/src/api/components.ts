@@ -8,7 +8,14 @@ export interface EditComponents
   extends DevicesContext,
     Pick<
       DevicesPorts,
-      "commands" | "deviceNames" | "endGrants" | "renameIn" | "rules" | "ruleUses" | "sensors"
+      | "commands"
+      | "deviceNames"
+      | "endGrants"
+      | "renameIn"
+      | "reservationsOf"
+      | "rules"
+      | "ruleUses"
+      | "sensors"
     > {
   readonly catalog: DeviceCatalog;
   readonly changeEditor: ChangeEditor;

@@ -12,6 +12,7 @@ import { checkInterlock } from "../local/check-interlock.ts";
 import { checkNewDevice } from "../local/check-new-device.ts";
 import { loadCodeFor } from "../local/lazy-code.ts";
 import { checkWiring, planDevice } from "../local/plan.ts";
+import { checkLastingReservations } from "../local/reservations.ts";
 import { checkAtOwner } from "../owner-procedures.ts";
 import type { EditComponents } from "./components.ts";
 
@@ -44,7 +45,7 @@ export async function saveAsPending(
   const { current, name, node } = wanted;
   await requirePendingAllowed(components, wanted, refusal);
   const plan = await checkedPlan(components, wanted);
-  checkPullsOffline(components, wanted);
+  checkPinsOffline(components, wanted, plan);
   await changeEditor.save({ name, node }, { ...plan, id: current?.record.id ?? newId() }, call);
   return lookup.resolve(name, node);
 }
@@ -65,15 +66,16 @@ export async function checkSave(
     return { plan, isUp: true };
   } catch (refusal) {
     await requirePendingAllowed(components, wanted, refusal);
-    checkPullsOffline(components, wanted);
+    checkPinsOffline(components, wanted, plan);
     return { plan, isUp: false };
   }
 }
 
-/** @throws MeshError as `checkOffPull` */
-function checkPullsOffline(components: EditComponents, wanted: Wanted): void {
-  const { catalog } = components;
+/** Goes by what the node has published. @throws MeshError as `checkLastingReservations` and `checkOffPull` */
+function checkPinsOffline(components: EditComponents, wanted: Wanted, plan: DevicePlan): void {
+  const { catalog, reservationsOf } = components;
   const { current, move, movedFrom, name, node } = wanted;
+  checkLastingReservations(plan, reservationsOf?.(node) ?? []);
   const former = current?.record ?? catalog.publishedAt({ name, node: movedFrom ?? node });
   checkOffPull(wanted, publishedPullsOf(components, node), {
     devices: catalog.entries().map(({ record }) => record),

@@ -257,7 +257,7 @@ export class DeviceChanges implements Service {
       const description = `${record.description}, pending until its node has applied it`;
       const shown = { ...record, description, isInEffect, isObsolete: false };
       if (awaited.includes(change))
-        return { ...shown, keep: async (call) => void (await this.store.put(keyOf(spec), spec, call, {})) };
+        return { ...shown, keep: (call) => this.store.put(keyOf(spec), spec, call, {}).then(() => {}) };
       const { name, node } = change;
       return {
         ...shown,

@@ -103,7 +103,9 @@ describe("an edit of a device whose node is off", () => {
     const home = await homeWithNodeOff();
     await create(home, "level", LIMIT);
     await home.mesh.call(updateDevice, { name: "level", room: "Shed", allowPending: true });
-    const labelsFirst = editsAt(home, "a").all().toSorted((one, other) => one.id.localeCompare(other.id));
+    const labelsFirst = editsAt(home, "a")
+      .all()
+      .toSorted((one, other) => one.id.localeCompare(other.id));
     // No other node is there to give it both changes at once.
     for (const node of ["a", "b"]) home.mesh.crash(node);
     await bringBack(home);

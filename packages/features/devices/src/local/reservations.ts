@@ -284,9 +284,36 @@ async function requireUnreserved(
   resource: string,
   field: SettingName,
 ): Promise<void> {
-  const taken = (await owner.list(undefined, origin))
-    .map(({ record }) => record)
-    .find((record) => overlaps(record.resource, resource) && !isExempt(record));
+  const records = (await owner.list(undefined, origin)).map(({ record }) => record);
+  requireNoneOf(
+    records.filter((record) => !isExempt(record)),
+    resource,
+    field,
+  );
+}
+
+/**
+ * For a node that is down. Only a reservation without an end is sure to be there when it is back. `checkWiring` knows those of devices.
+ *
+ * @param published the reservations in the node's document
+ * @throws MeshError ALREADY_EXISTS
+ */
+export function checkLastingReservations(plan: DevicePlan, published: readonly ReservationRecord[]): void {
+  const lasting = published.filter(
+    (record) =>
+      record.state === "granted" &&
+      record.expiresAt === null &&
+      record.onlyInBoot === undefined &&
+      !isOfDevice(record) &&
+      !record.purpose.startsWith(SCRIPT_PURPOSE),
+  );
+  for (const part of partsOf(plan))
+    requireNoneOf(lasting, termsOf(part)?.resource ?? part.resource, fieldOf(part));
+  for (const part of scriptPartsOf(plan)) requireNoneOf(lasting, part.resource, fieldOf(part));
+}
+
+function requireNoneOf(records: readonly ReservationRecord[], resource: string, field: SettingName): void {
+  const taken = records.find((record) => overlaps(record.resource, resource));
   if (taken === undefined) return;
   const purpose = taken.purpose === "" ? "" : ` (${taken.purpose})`;
   const message = `${taken.resource} is reserved by ${taken.holder.userName}${purpose}`;

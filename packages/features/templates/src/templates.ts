@@ -115,7 +115,7 @@ export class Templates {
 
   /** Changes nothing, so that no label is confirmed for a template that would be refused, or that the caller cannot sign. */
   async #plan(name: string, update: Update, call: CallContext) {
-    const spec = (await this.store.check(name, update, call)).spec as TemplateSpec;
+    const spec = (await this.store.check(name, update, call)) as TemplateSpec;
     await this.store.prepare(spec, call);
     return { spec, confirmed: this.#labelsToConfirm(spec, call) };
   }

@@ -175,8 +175,8 @@ export interface Behaviour<Spec, Shown = Spec> {
   present?(this: void, spec: Spec): object;
   /** Its page in the web UI, if that is not the kind's. */
   pageOf?(this: void, name: string): string;
-  /** Adapts the kind's entries in the list of signed records. */
-  signedRecords?(standard: SignedRecordSource): SignedRecordSource;
+  /** Adapts the kind's entries in the list of signed records. What it leaves out stays standard. */
+  signedRecords?(standard: SignedRecordSource): Partial<SignedRecordSource>;
   /** What users call the resource, if that is not its name. */
   displayNameOf?(name: string): string;
   /** The same for the list of deletions, if only the spec tells it. */

@@ -152,13 +152,13 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     await this.#edits.alone(() => this.#edit(name, update, call, options, this.behaviour));
   }
 
-  /** Runs the checks of `edit`, and changes nothing. @returns the spec to `put`, and the revision that it builds on */
-  async check(name: string, update: Update<Spec>, call: CallContext) {
+  /** Runs the checks of `edit`, and changes nothing. @returns the spec to `put` */
+  async check(name: string, update: Update<Spec>, call: CallContext): Promise<Spec | undefined> {
     await this.log.adopt();
     this.requireRevisions([name], call);
-    const [id, revision, before] = [this.idFor(name), this.revisionOf(name), this.find(name)?.spec];
+    const [id, before] = [this.idFor(name), this.find(name)?.spec];
     const wanted = (await update(before)) ?? this.behaviour.initial?.(id);
-    return { revision, spec: await this.#checked({ id, name, before }, wanted, call, this.behaviour) };
+    return this.#checked({ id, name, before }, wanted, call, this.behaviour);
   }
 
   /**

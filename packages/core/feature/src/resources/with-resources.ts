@@ -46,7 +46,7 @@ export function withResources<Own extends object>(
           list: () => signedRecordsOf(store),
           hasUnverified: () => store.log.unverified().length > 0,
         };
-        return store.behaviour.signedRecords?.(standard) ?? standard;
+        return { ...standard, ...store.behaviour.signedRecords?.(standard) };
       }),
       ...(own.signedRecords ?? []),
     ],

@@ -43,7 +43,6 @@ export function jobResources(context: Context & ResourceContext, loader: () => L
     saveAgain: async (name, job, call) => (await loader().load()).api.submissions.restore(name, job, call),
     conflicts: { right: READ_JOB_CONTENTS },
     signedRecords: (standard) => ({
-      ...standard,
       list: async () => withJobRules(context, store, await standard.list()),
     }),
     // The standard part has neither their secrets nor their input files.

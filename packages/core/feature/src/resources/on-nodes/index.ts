@@ -6,7 +6,7 @@ import { nodeProblemKey, type Problem } from "../../problems.ts";
 import { capitalized } from "../../sentence.ts";
 import type { Edit } from "../edit.ts";
 import { ancestorsOf } from "../history.ts";
-import { type ResourceStore, type Update } from "../store.ts";
+import type { ResourceStore } from "../store.ts";
 import { isUnreadable, type NodeBehaviour, type Waiting, type Wanted } from "./behaviour.ts";
 import { briefly, isUnanswered, requestsOf } from "./calls.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
@@ -91,27 +91,7 @@ export class OnNodes<Spec extends object> implements Service {
     return (await ancestorsOf(this.store, name, call)).map((edit) => this.wantedWith(edit));
   }
 
-  /**
-   * Like `ResourceStore.edit`, but the nodes check the edit before it is stored, and apply it before this resolves.
-   * It is stored even if it changes nothing, which has the nodes apply it again with the caller's rights.
-   *
-   * @returns the answers of the nodes that have applied it
-   * @throws MeshError whose message says so if the edit was stored nevertheless
-   */
-  async edit(
-    name: string,
-    update: Update<Spec>,
-    call: CallContext,
-    options: DeliveryOptions = {},
-  ): Promise<ReadonlyMap<NodeId, unknown>> {
-    const { revision, spec } = await this.store.check(name, update, call);
-    const delivery = this.delivery(name, spec, { ...call, ifMatch: [revision] }, options);
-    await delivery.check();
-    await delivery.store();
-    return delivery.send();
-  }
-
-  /** For a feature that takes the steps of `edit` itself. */
+  /** Takes a spec that has passed its kind's checks to its nodes. */
   delivery(
     name: string,
     spec: Spec | undefined,

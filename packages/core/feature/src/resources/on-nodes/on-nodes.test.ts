@@ -6,7 +6,7 @@ import { describe, expect, it, vi } from "vitest";
 import * as z from "zod";
 import { stateMap } from "../../state/index.ts";
 import { ForgedEdits, refusal, TestMesh } from "../../testing/index.ts";
-import { appliedSchema, OnNodes, ResourceStore, withResources } from "../index.ts";
+import { appliedSchema, type Delivery, OnNodes, ResourceStore, withResources } from "../index.ts";
 
 const signs = defineResource({
   kind: "signs",
@@ -15,6 +15,12 @@ const signs = defineResource({
   spec: z.strictObject({ name: z.string(), text: z.string(), on: z.array(z.string()) }),
 });
 type Sign = z.infer<typeof signs.spec>;
+
+async function deliver(delivery: Delivery<Sign>): Promise<ReadonlyMap<NodeId, unknown>> {
+  await delivery.check();
+  await delivery.store();
+  return delivery.send();
+}
 
 const manifest = defineManifest({
   name: "signs",
@@ -77,7 +83,7 @@ async function start({ appliesOnce = true } = {}) {
   ) => {
     const call = { ...mesh.caller({ at: from }), ...(isDryRun && { isDryRun }) };
     const spec = text === undefined ? undefined : { name: "door", text, on };
-    return mesh.run(at(from).edit("door", () => spec, call, { mayWaitFor: () => mayWait }));
+    return mesh.run(deliver(at(from).delivery("door", spec, call, { mayWaitFor: () => mayWait })));
   };
   return { applications, at, broken, mesh, save, settle, shown: () => Object.fromEntries(shown), own: shown };
 }
@@ -134,7 +140,7 @@ describe("a save", () => {
     const write = vi.spyOn(mesh.node("a").ownEdits, "write").mockImplementation(() => sleep(mesh.clock, 20));
     const saves = Array.from({ length: 20 }, (_, index) => {
       const spec = { name: `sign-${index}`, text: "open", on: ["a"] };
-      return at("a").edit(spec.name, () => spec, mesh.caller({ at: "a" }));
+      return deliver(at("a").delivery(spec.name, spec, mesh.caller({ at: "a" }), {}));
     });
     await mesh.run(Promise.all(saves));
     expect([at("a").all().length, write.mock.calls.length]).toEqual([20, 2]);

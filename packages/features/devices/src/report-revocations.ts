@@ -20,7 +20,8 @@ export const reportRevocations = defineResource({
     /** Keys that were created up to this Unix time in ms are revoked. */
     upToMs: z.int().nonnegative().max(Date.UTC(9999, 0)),
   }),
-  key: ["device"],
+  // With the name in the key, a user who may update only another device cannot replace it.
+  key: ["device", "name"],
   page: "devices",
   rights: {
     list: { verb: "list", resource: "devices" },
@@ -42,16 +43,13 @@ export class Revocations {
   constructor(context: ResourceContext, published: PublishedKeys) {
     this.#published = published;
     this.store = new ResourceStore<Revocation>(context, reportRevocations, {
-      rightsOf: (_device, spec) => [
-        { verb: "update", resource: "devices", ...(spec && { name: spec.name }) },
-      ],
+      rightsOf: (_key, spec) => [{ verb: "update", resource: "devices", ...(spec && { name: spec.name }) }],
       check: (spec) => ({ ...spec, upToMs: Math.max(spec.upToMs, this.latest(spec.device)?.upToMs ?? 0) }),
       isCautious: () => true,
       // Concurrent revocations all count, and so are no conflict.
       present: ({ device }) => ({ device }),
       describe: ({ name }) => `Revocation of the report URL of ${name}`,
       signedRecords: (standard) => ({
-        kind: standard.kind,
         list: async () => Promise.all((await standard.list()).map((record) => this.#listed(record))),
       }),
       // A backup leaves out the keys that are revoked.
@@ -62,7 +60,10 @@ export class Revocations {
 
   /** The one that reaches furthest. */
   latest(device: string): (Revocation & { readonly savedAt: string }) | undefined {
-    const all = [...this.store.log.partsOf(device).values()].flat().flatMap((edit) => {
+    const { log } = this.store;
+    const ids = log.ids().filter((id) => id.startsWith(`${device}/`));
+    const edits = ids.flatMap((id) => [...log.partsOf(id).values()].flat());
+    const all = edits.flatMap((edit) => {
       const spec = this.store.specWith(edit);
       return spec ? [{ ...spec, savedAt: edit.changedAt }] : [];
     });

@@ -114,6 +114,24 @@ describe("revoking a report URL", () => {
     },
   );
 
+  it("cannot be undone by a user who may update only another device", async () => {
+    const { home, report } = await start();
+    home.mesh.users.setRights("kim", (access) => access.name === "lamp");
+    home.mesh.crash("b");
+    await home.mesh.call(revokeReportUrl, { name, allowPending: true });
+    const edits = new ForgedEdits(home.mesh.node("a"), reportRevocations.kind);
+    const genuine = edits.all()[0] ?? expect.unreachable();
+    const content = { ...genuine.content, name: "lamp", upToMs: 0 };
+    const version = genuine.version + 1;
+    for (const each of [genuine.name, reportRevocations.nameOf(content)]) {
+      await home.mesh.run(edits.put(edits.altered(genuine, { content, name: each, version }, "kim")));
+      await home.run(1_000);
+    }
+    await home.mesh.start("b");
+    await home.run(1_000);
+    await expect(report("b", 1)).rejects.toMatchObject(refused);
+  });
+
   it("still counts if release 0.4.0 has saved it", async () => {
     const { home, report } = await start();
     const { createdAt, device } =

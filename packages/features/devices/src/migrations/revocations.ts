@@ -17,7 +17,8 @@ const source = formerSource(
       signature: z.string().max(8_192),
     }),
   ({ device, name, savedAt, signature, version }) => ({
-    name: device,
+    key: device,
+    name: `${device}/${name}`,
     version,
     signature,
     digest: hash("sha256", canonicalJson({ kind: "report URL revocation", device, name, savedAt, version })),

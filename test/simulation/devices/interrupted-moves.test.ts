@@ -4,7 +4,7 @@ import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import type { CallContext } from "@pi-controller/procedures";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
-import { expectToRunOnceUnblocked, GONE_MS, homeWithBlockedPump, watchExposure } from "./moves.ts";
+import { expectToRunOnceUnblocked, GONE_MS, homeWithBlockedPump, switchOff, watchExposure } from "./moves.ts";
 
 type Command = (home: Home, context: CallContext) => Promise<Device>;
 
@@ -113,6 +113,12 @@ describe("a move that its new node refuses while the user's node is dead", () =>
     expect(await home.problems()).toMatchObject([{ title: "The device pump has a change that failed" }]);
   });
 
+  it("leaves it there through a restart of that node", async () => {
+    const home = await refusedMove();
+    await (await switchOff(home, 1))();
+    await expectToRunOnceUnblocked(home, "pump");
+  });
+
   it("can be cancelled", async () => {
     const home = await refusedMove();
     await home.call(cancelDeviceChange, { name: "pump" });
@@ -133,6 +139,9 @@ describe("a move that its new node refuses while the user's node is dead", () =>
       "time-limit",
       expect.stringContaining("reset it there first"),
     ]);
+    expect((await home.problems()).map(({ remedy }) => remedy)).toContainEqual(
+      expect.stringContaining("Remove the cause"),
+    );
   });
 });
 

@@ -6,6 +6,7 @@ import { canonicalJson } from "@pi-controller/document";
 import { type Access, parseJson } from "@pi-controller/schema";
 import { type DeviceSettings, deviceSchema } from "../contract/index.ts";
 import type { DeviceRecord } from "../records.ts";
+import { moveOf } from "./pending-move.ts";
 import type { Change } from "./resource.ts";
 
 export type Part = Change["part"];
@@ -51,6 +52,11 @@ export function wantedBy({ id, text }: Pick<Change, "id" | "text">): Version | u
   return settings && { id, settings };
 }
 
+/** Whether the device comes back from elsewhere to a node that has not let go of it yet. That node's copy is stale, and is replaced. */
+export function isReturn(change: Change): boolean {
+  return change.replaces[0] !== ABSENT && (moveOf(change)?.from ?? change.node) !== change.node;
+}
+
 /** Whether a node that has this version of the device has nothing to do. The labels of a deleted device do not matter. */
 export function isSatisfied(change: Change, held: Version | undefined): boolean {
   const { id, part, text } = change;
@@ -59,7 +65,7 @@ export function isSatisfied(change: Change, held: Version | undefined): boolean 
     return held?.id === id ? held.name === change.name : change.replaces[0] === fingerprintOfName(change);
   if (part === "labels" && held?.id !== id) return true;
   if (held === undefined) return text === null;
-  return fingerprintOf(held, part) === fingerprintOf(wantedBy(change), part);
+  return !isReturn(change) && fingerprintOf(held, part) === fingerprintOf(wantedBy(change), part);
 }
 
 /** Whether the change's author has seen this version. If not, it was edited in the meantime, or what they saw was forged. */
@@ -79,16 +85,13 @@ export function labelsLostBy(
 /** The device after the change. One that it creates also takes the other part from it. */
 export function outcomeOf(change: Change, held: Version | undefined): Version | undefined {
   const wanted = wantedBy(change);
-  if (wanted === undefined || held?.id !== wanted.id) return wanted;
+  if (wanted === undefined || held?.id !== wanted.id || isReturn(change)) return wanted;
   return { id: held.id, settings: withPart(held.settings, change.part, wanted.settings) };
 }
 
-export function actionOf({
-  replaces,
-  text,
-}: Pick<Change, "replaces" | "text">): "create" | "delete" | "update" {
-  if (text === null) return "delete";
-  return replaces[0] === ABSENT ? "create" : "update";
+export function actionOf(change: Change): "create" | "delete" | "update" {
+  if (change.text === null) return "delete";
+  return change.replaces[0] === ABSENT || isReturn(change) ? "create" : "update";
 }
 
 /** The device's node also checks the signer's rights with `demandEffects`. */
@@ -102,7 +105,7 @@ export function rightToMake(change: Change): Pick<Access, "name" | "resource" | 
 export function rightsToSign(change: Change): Access[] {
   const { departures = [], name } = change;
   const toLeave = { verb: "delete", resource: "devices", name } as const;
-  return [rightToMake(change), ...(departures.length > 0 ? [toLeave] : [])];
+  return [rightToMake(change), ...(departures.length > 0 || isReturn(change) ? [toLeave] : [])];
 }
 
 export function describeChange(

@@ -72,6 +72,9 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
   const advice = components.membership.all().includes(node)
     ? adviceFor(pending)
     : `Move the device with pictl devices update ${name} --node NODE, delete it`;
+  const formerNodeRemedy = hasFailed
+    ? "Remove the cause. Until then, its former node runs it too."
+    : "Bring its former node back, or remove that node from the mesh.";
   return {
     key: `device change ${node} ${id}`,
     severity: "warning",
@@ -79,7 +82,7 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
     text: describePending(pending, components.membership.nameOf(node)),
     remedy:
       pending.change === "move"
-        ? "Bring its former node back, or remove that node from the mesh."
+        ? formerNodeRemedy
         : `${advice}, or cancel the change with pictl devices cancel ${name}.`,
     page: intended === undefined ? "devices" : `devices/${name}`,
     right: { verb: "get", resource: "devices", name: id },

@@ -74,14 +74,16 @@ export class ChangeEditor {
    * @throws MeshError as that node; FAILED_PRECONDITION if the device has changed since it was read
    */
   async move(source: CatalogEntry, destination: Destination, call: CallContext): Promise<void> {
-    const { changes, logger, membership } = this.#components;
+    const { catalog, changes, logger, membership } = this.#components;
     const { isUp, move, node } = destination;
     const isSourceUp =
       membership.all().includes(source.node) && !(await changes.onNodes.isAbsent(source.node, call));
     const asked = [...(isUp ? [node] : []), ...(isSourceUp ? [source.node] : [])];
     const { delivery, key, revision } = await this.#writes.run(async () => {
       this.#requireUnchanged(source);
-      const change = this.#moveDraft(source.record.name, source.node, destination);
+      const { name } = source.record;
+      const waits = isUp && isSourceUp && catalog.publishedAt({ name, node: source.node }) !== undefined;
+      const change = this.#moveDraft(name, source.node, destination, waits);
       const known = [...membership.all(), source.node];
       const key = keyOf(change);
       const delivery = changes.onNodes.delivery(key, change, nested(call), {
@@ -112,7 +114,7 @@ export class ChangeEditor {
       const { node, record } = source;
       // Its source may have refused to let go because the device was edited there.
       const device = this.#shownAt({ name: record.name, node }).shown ?? record;
-      return this.#commit([this.#moveDraft(record.name, from, { node, device, move, isUp: false })], call);
+      return this.#commit([this.#moveDraft(record.name, from, { node, device, move })], call);
     });
   }
 
@@ -210,11 +212,15 @@ export class ChangeEditor {
     return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && { plan, move }) };
   }
 
-  #moveDraft(name: string, from: NodeId, { device, isUp, move, node }: Destination): Change {
+  #moveDraft(
+    name: string,
+    from: NodeId,
+    { device, move, node }: Omit<Destination, "isUp">,
+    waits = false,
+  ): Change {
     const draftAt = (at: NodeId, wanted?: PlannedDevice): Change =>
       this.#draft({ name, node: at, part: "wiring" }, this.#shownAt({ name, node: at }).shown, wanted);
     const arrival = { ...draftAt(node, device), move: canonicalJson(move) };
-    const waits = isUp && this.#components.catalog.publishedAt({ name, node: from }) !== undefined;
     // A node that has refused an earlier move of the device may still accept it.
     const awaiting = this.#openElsewhere(arrival).filter(
       ({ id, node: other, text }) => id === device.id && text !== null && other !== from,

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import {
   type Applied,
   type Attempt,
@@ -17,6 +18,7 @@ import type { DeviceRecord } from "../records.ts";
 import {
   ABSENT,
   fingerprintOf,
+  isReturn,
   isSatisfied,
   labelsLostBy,
   outcomeOf,
@@ -37,6 +39,8 @@ const resultSchema = z.object({
   /** The fingerprints of the part before and after the change. */
   before: z.string(),
   after: z.string(),
+  /** The digest of the move that the change has carried. */
+  move: z.string().optional(),
   /** For a deletion: the labels that the device had, if they were edited since its author saw them. */
   lostLabels: z.record(z.string(), z.unknown()).optional(),
 });
@@ -82,10 +86,11 @@ export class Follower {
     );
   }
 
-  /** Other changes use the new names, deletions free pins, and formulas and thermostats read other devices. */
+  /** Other changes use the new names, deletions free pins, formulas and thermostats read other devices, and labels need theirs. */
   rankOf(due: Due<Change>): number {
     const change = this.#shareOf(due);
     if (change?.part === "name") return -1;
+    if (change?.part === "labels") return 4;
     const settings = change && wantedBy(change)?.settings;
     if (settings === undefined) return 0;
     if (settings.kind === "thermostat") return 3;
@@ -98,7 +103,8 @@ export class Follower {
     const change = this.#shareOf(due);
     // An old card has forgotten what this node has applied since.
     if (change === undefined || receipts.outcomeOf(change) === "applied") return null;
-    if (changes.isHeldBack(change) && !this.starting.has(change.name)) return undefined;
+    const isHandedOver = this.starting.has(change.name) && changes.isUnderWay(change);
+    if (changes.isHeldBack(change) && !isHandedOver) return undefined;
     try {
       const result = await this.#bringAbout(change, resultIn(due.applied));
       receipts.leave(change, "applied");
@@ -124,16 +130,18 @@ export class Follower {
     const { applied, id, spec } = due;
     const share = sharesOf(due).find(({ node }) => node === network.self);
     if (share !== undefined) return changes.at(share)?.wanted.id === id ? share : undefined;
-    // A move to this node has lost to a concurrent one, whose author could not name this node.
+    // A move to this node has lost to a concurrent one, whose author could not name this node. The winner may have been edited since.
+    if (spec?.part !== "wiring" || spec.text === null) return undefined;
+    if (spec.move === undefined && !changes.hasLost(due)) return undefined;
     const { after = ABSENT } = resultIn(applied) ?? {};
-    const place = spec?.move === undefined ? undefined : { id: spec.id, node: network.self };
-    const held = place && after !== ABSENT ? catalog.publishedWithId(place) : undefined;
-    return held && place && deletionFor({ ...place, replaces: [after] }, held.name, due);
+    const place = { id: spec.id, node: network.self };
+    const held = after === ABSENT ? undefined : catalog.publishedWithId(place);
+    return held && deletionFor({ ...place, replaces: [after] }, held.name, due);
   }
 
   /** @param last the result of the change that this node has applied before */
-  async #bringAbout(change: NodeChange, last: Result | undefined): Promise<Result> {
-    const { id, name, part } = change;
+  async #bringAbout(share: NodeChange, last: Result | undefined): Promise<Result> {
+    const { id, name, part } = share;
     const devices = await this.#components.local();
     const held = () =>
       devices.listed().find((record) => record.id === id) ??
@@ -142,11 +150,14 @@ export class Follower {
     const isDeleted = () => this.#own().some((each) => each.id === id && each.text === null);
     if (part === "labels" && held()?.id !== id && !isDeleted())
       throw new MeshError("NOT_FOUND", "It does not have the device");
+    const move = share.move && hash("sha256", share.move);
+    // An edit repeats the move if its author has not seen the device arrive.
+    const change = held()?.id === id && move === last?.move ? { ...share, move: undefined } : share;
     const before = fingerprintOf(held(), part);
     const lostLabels = labelsLostBy(change, held());
     if (!isSatisfied(change, held()))
       await this.#carryOut(change, held(), devices.editor, await this.#admit(change, held(), last));
-    return { before, after: fingerprintOf(held(), part), lostLabels };
+    return { before, after: fingerprintOf(held(), part), move, lostLabels };
   }
 
   /** @returns the change's signer @throws MeshError if the change is unreadable, outdated or not allowed */
@@ -206,7 +217,8 @@ export class Follower {
       return rules?.catchUp();
     }
     const wanted = outcomeOf(change, held);
-    if (held !== undefined && held.id !== wanted?.id) {
+    const isKept = held?.id === wanted?.id && !isReturn(change);
+    if (held !== undefined && !isKept) {
       demand(requester, { verb: "delete", resource: "devices", name });
       // The effects were checked when it was signed. Rights for this name alone have ended since.
       await editor.delete(name, { by });
@@ -214,7 +226,7 @@ export class Follower {
     if (wanted === undefined) return;
     // A thermostat switches its output on, so the blocks that were saved with it come first.
     if (wanted.settings.kind === "thermostat") await rules?.catchUp();
-    if (held?.id !== wanted.id) return this.#create(change, wanted, editor, requester);
+    if (!isKept) return this.#create(change, wanted, editor, requester);
     if (name !== change.name) demand(requester, { verb: "update", resource: "devices", name });
     await editor.update({ ...wanted.settings, name, replace: true }, { by, requester });
   }

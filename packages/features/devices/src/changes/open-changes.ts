@@ -5,7 +5,7 @@ import type { CatalogEntry, DeviceCatalog } from "../catalog.ts";
 import { isOutput, type PendingChange } from "../contract/index.ts";
 import { infoOf } from "../device-info.ts";
 import { type DeviceRecord, withName } from "../records.ts";
-import { actionOf, isSatisfied, outcomeOf, replaces } from "./change.ts";
+import { actionOf, isReturn, isSatisfied, outcomeOf, replaces } from "./change.ts";
 import type { NodeChange } from "./node-changes.ts";
 import { moveOf, type PendingMove } from "./pending-move.ts";
 import type { Change } from "./resource.ts";
@@ -54,7 +54,8 @@ export function moveAmong({
   parts: [{ change }],
   published,
 }: OpenChanges): (PendingMove & { readonly device: CatalogEntry }) | undefined {
-  const move = published?.id === change.id ? undefined : moveOf(change);
+  const isStale = isReturn(change) && replaces(change, published);
+  const move = published?.id === change.id && !isStale ? undefined : moveOf(change);
   const record = move && recordAfter(change, undefined);
   return move && record && { ...move, device: { node, record, info: infoOf(record, node) } };
 }
@@ -87,7 +88,7 @@ function recordAfter(change: Change, before: DeviceRecord | undefined): DeviceRe
   const after = outcomeOf(change, before);
   const plan = change.part === "wiring" ? change.plan : undefined;
   if (after === undefined) return undefined;
-  if (before?.id === after.id) return { ...before, ...plan, ...after };
+  if (before?.id === after.id && !isReturn(change)) return { ...before, ...plan, ...after };
   const { tripsByDefault, topicName } = moveOf(change)?.belongings.original ?? { tripsByDefault: true };
   const inherited = {
     ...(isOutput(after.settings.kind) && tripsByDefault && { tripsByDefault }),

@@ -2,9 +2,10 @@ import { reportsCollection } from "@pi-controller/feature/node-status";
 import { isProblem } from "@pi-controller/feature/problems";
 import { ForgedEdits } from "@pi-controller/feature/testing";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
-import type { Board } from "@pi-controller/schema";
+import { type Board, DAY_MS } from "@pi-controller/schema";
 import { savePending } from "@pi-controller/schema/save-pending";
 import { describe, expect, it } from "vitest";
+import * as z from "zod";
 import {
   cancelDeviceChange,
   createDevice,
@@ -15,8 +16,10 @@ import {
   operating,
   updateDevice,
 } from "../contract/index.ts";
+import { digestOfFormer, FORMER_CHANGES } from "../migrations/changes.ts";
 import { devicesCollection } from "../records.ts";
 import { DeviceMesh } from "../testing/device-mesh.ts";
+import { ABSENT } from "./change.ts";
 import { receiptsCollection } from "./receipts.ts";
 import { type Change, changeResource, keyOnNode } from "./resource.ts";
 
@@ -150,6 +153,28 @@ describe("an edit of a device whose node is off", () => {
     await home.mesh.call(deleteDevice, { name: "offset" });
     home.mesh.crash("c");
     useOldDocuments();
+    for (const [file, text] of card) file.text = text;
+    await bringBack(home);
+    expect(await home.names()).toEqual(["limit"]);
+  });
+
+  it("is not applied again by an old card if release 0.4.0 has saved it, and a move has followed", async () => {
+    const home = await homeWithNodeOff();
+    const { appliedChangesFile, definitionsFile } = home.machine("c");
+    const card = [appliedChangesFile, definitionsFile].map((file) => [file, file.text] as const);
+    const place = { id: "1".repeat(26), name: "offset", node: home.id("c"), part: "wiring" as const };
+    const savedAt = new Date(home.mesh.clock.now()).toISOString();
+    const change = { ...place, text: JSON.stringify(LIMIT), replaces: [ABSENT], savedAt, version: 1 };
+    const signature = await home.mesh.caller().signIntent(digestOfFormer(change), DAY_MS);
+    const records = home.mesh
+      .node("a")
+      .documents.mesh.collection({ ...FORMER_CHANGES, schema: z.looseObject({}) });
+    await home.mesh.run(records.put(keyOnNode(place), { ...change, signature }));
+    await bringBack(home);
+    for (const node of ["b", "a"]) await home.update("offset", { node: home.id(node) });
+    await home.mesh.call(deleteDevice, { name: "offset" });
+    await home.run(SETTLE_MS);
+    home.mesh.crash("c");
     for (const [file, text] of card) file.text = text;
     await bringBack(home);
     expect(await home.names()).toEqual(["limit"]);
@@ -304,6 +329,8 @@ describe("a member without a user's signature", () => {
     await home.mesh.run(edits.put(edits.altered(genuine, { content, version: genuine.version + 1 })));
     await bringBack(home);
     expect((await shown(home, "c")).settings.max).not.toBe(99);
+    const source = home.feature("c").signedRecords?.find(({ kind }) => kind === "device-change");
+    expect(source?.hasUnverified?.()).toBe(true);
   });
 
   it.each(["applied", "lost"])("cannot hold back a change by reporting it as %s", async (outcome) => {

@@ -3,7 +3,7 @@ import { Reconciler } from "@pi-controller/runtime";
 import * as z from "zod";
 import type { DevicesContext } from "../ports.ts";
 import type { NodeChange } from "./node-changes.ts";
-import { keyOnNode } from "./resource.ts";
+import { keyOf, keyOnNode } from "./resource.ts";
 
 /** By `keyOnNode`. */
 export const receiptsCollection = defineCollection({
@@ -54,6 +54,8 @@ export class Receipts {
     const { id, stamp } = change.wanted;
     const receipt = this.#unwritten.get(keyOnNode(change)) ?? this.#read(keyOnNode(change));
     if (receipt?.digest === stamp.digest) return receipt.outcome;
+    // The change that has replaced one of 0.4.0 is an edit of another resource.
+    if (change.isFormer && receipt?.key === keyOf({ ...change, isFormer: undefined })) return "applied";
     return receipt?.key === id && receipt.version > stamp.version ? "applied" : undefined;
   }
 

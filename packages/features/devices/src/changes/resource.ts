@@ -18,7 +18,7 @@ const placeSchema = z.object({
 });
 
 const departureSchema = placeSchema.extend({
-  /** Set if the new node was up. This one then runs the device until that has taken over. */
+  /** Set if both nodes were up. This one then runs the device until the new one has taken over. */
   waits: z.literal(true).optional(),
 });
 export type Departure = z.infer<typeof departureSchema>;

@@ -126,7 +126,7 @@ export const sampledTests: readonly string[] = ["test/integration/promises/", "t
 
 /** Scenarios that are slow by nature. They need nothing special, but belong to `npm test -- system`. */
 export const slowTests: readonly string[] = [
-  "packages/core/feature/src/document-growth.test.ts",
+  "packages/core/document/src/growth.test.ts",
   "packages/core/mesh/src/libp2p/stranger-flood.test.ts",
   "packages/core/telemetry/src/metrics/large-mesh.test.ts",
   "packages/core/trust/src/enrolment/hostile-joins.test.ts",

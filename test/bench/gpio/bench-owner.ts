@@ -56,7 +56,7 @@ export async function benchOwner(
       mesh: peer.documents.mesh,
       own: peer.documents.own,
       seal,
-      signatures: { problemOf: async () => "invalid", wasAccepted: async () => false },
+      signatures: { problemOf: async () => "invalid" },
       trust: { view: {}, observe: () => () => {} },
       calls: { call: () => Promise.reject(new Error("The benchmark has no procedures")) },
       signer: simulatedSigner(NODE),

@@ -1,5 +1,5 @@
 // Features: alerts, apps, backups, clusters, deployments, devices, jobs, logs, mesh-address, mqtt, nodes, pins, power, rules, templates, upgrades, views, workloads
-// Every signed kind runs the contract of RESOURCES.md, or has a reason not to. Users and roles are statements, with tests of their own.
+// Every signed kind runs the resource store's contract, or has a reason not to. Users and roles are statements, with tests of their own.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { kindsTestedElsewhere, signedKinds } from "../../support/signed-kinds.ts";

@@ -2,11 +2,14 @@
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import { parseJson } from "@pi-controller/schema";
-import { lineageSchema, plausibleLineage } from "@pi-controller/trust/lineage";
+import { isBounded, lineageSchema, plausibleLineage } from "@pi-controller/trust/lineage";
 import * as z from "zod";
 import type { Formerly } from "./behaviour.ts";
 import { type Edit, type FormerSource, LOST_VERSION, MAIN, toOwnEdit } from "./edit.ts";
 import type { OwnEdits } from "./own-edits.ts";
+
+/** For the schema of an old record. No signature covered its lineage, so a malformed one must not hide the record. */
+export const lineageField = { lineage: lineageSchema.refine(isBounded).optional().catch(undefined) };
 
 /** What an old record says. Everything but its lineage must follow from what `digest` covers. */
 export interface FormerEdit
@@ -40,7 +43,7 @@ export function formerSource<Old>(
   };
 }
 
-/** The source, and the edits that had lost a conflict in its `VersionedCollection`. */
+/** The source, and the edits that had lost a conflict in its collection. */
 export function withLostEdits(source: FormerSource): FormerSource[] {
   const collection = `lost-${source.collection}`;
   const read: FormerSource["read"] = (former) => {

@@ -44,7 +44,7 @@ const SPLITS: readonly Split[] = [
 /** Lead of the clock of `a`, in days. */
 const CLOCK_LEADS = [0, 365, -365];
 
-/** Runs the contract of `RESOURCES.md` against one kind. */
+/** Runs the resource store's contract against one kind. */
 export function describeResourceContract(kind: string, create: () => Promise<ResourceUnderTest>): void {
   const start = async () => new Trial(await create());
   const cases = SPLITS.flatMap((split) => CLOCK_LEADS.map((leadDays) => ({ ...split, leadDays })));

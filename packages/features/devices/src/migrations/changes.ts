@@ -1,10 +1,9 @@
 // Release 0.4.0 kept the changes that waited for a node in the collection `device-changes`, by node, name and part.
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
-import { lineageField } from "@pi-controller/feature/lineage";
 import { type NodeStatus, NodeStatuses } from "@pi-controller/feature/node-status";
 import type { Formerly, Wanted } from "@pi-controller/feature/resources";
-import { formerSource, withLostEdits } from "@pi-controller/feature/resources/migrations";
+import { formerSource, lineageField, withLostEdits } from "@pi-controller/feature/resources/migrations";
 import { timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { type Change, changeSchema, keyOnNode } from "../changes/resource.ts";

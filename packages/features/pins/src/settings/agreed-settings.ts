@@ -1,6 +1,5 @@
 import type { ReadonlyDocument, WritableDocument } from "@pi-controller/document";
 import { signRecord } from "@pi-controller/feature/signing";
-import type { VersionedCollection } from "@pi-controller/feature/versioned-collection";
 import type { EmergencyStop } from "@pi-controller/hardware/schemas";
 import type { SelfReportSigner } from "@pi-controller/mesh";
 import type { CallContext } from "@pi-controller/procedures";
@@ -38,12 +37,12 @@ import {
   stopKey,
   versionOfStop,
 } from "./setting.ts";
-import { type SignedSettingsComponents, signedSettings } from "./signed-settings.ts";
+import { SignedStops, type SignedStopsComponents } from "./signed-stops.ts";
 import { type StopRetirement, stopRetirement } from "./stop-retirement.ts";
 import { isWitnessed, witnessOf } from "./witness.ts";
 
-export interface AgreedSettingsComponents
-  extends Pick<SignedSettingsComponents, "calls" | "signatures" | "trust"> {
+export interface AgreedSettingsComponents extends Pick<SignedStopsComponents, "calls" | "signatures"> {
+  readonly trust: SignedStopsComponents["trust"] & { observe(listener: () => void): Unsubscribe };
   /** Carries settings from node to node. */
   readonly mesh: WritableDocument;
   /** Stores the settings that this node enforces. */
@@ -74,7 +73,7 @@ export type Author = Pick<CallContext, "requester" | "signIntent">;
  */
 export class AgreedSettings implements Service {
   readonly name = "gpio settings";
-  readonly records: VersionedCollection<Setting>;
+  readonly records: SignedStops;
   readonly #components: AgreedSettingsComponents;
   readonly #self: NodeId;
   readonly #enforced: EnforcedSettings;
@@ -94,15 +93,10 @@ export class AgreedSettings implements Service {
       pass: () => this.#check(),
       failureMessage: "Failed to check the mesh-wide settings",
     });
-    this.records = signedSettings({
+    this.records = new SignedStops({
       ...components,
-      documents: { mesh: components.mesh },
-      now: () => components.clock.now(),
-      copy: {
-        all: () => this.#enforced.all(),
-        get: (id) => this.#enforced.get(id),
-        put: (_id, setting) => this.#keepRenewed(setting),
-      },
+      enforced: this.#enforced,
+      keep: (setting) => this.#keepRenewed(setting),
     });
     this.#retirement = stopRetirement(components, this.#enforced);
     this.#changes = new Emitter((error) => components.logger.error({ error }, "A settings listener failed"));
@@ -267,8 +261,7 @@ export class AgreedSettings implements Service {
   /** @returns a setting for each change, and then any others that the author signs on this occasion */
   async #signAll(changes: readonly Change[], author: Author): Promise<Setting[]> {
     const settings: Setting[] = [];
-    for (const change of changes)
-      settings.push(await this.#signed(change, this.records.nextVersion(change.id), author));
+    for (const change of changes) settings.push(await this.#signed(change, author));
     if (settings.every(({ signature }) => signature !== null)) {
       // Also sign the unsigned settings that the author has rights to, so that nodes that join later accept them.
       const unsigned = this.#enforced
@@ -277,15 +270,15 @@ export class AgreedSettings implements Service {
           return signature === null && witness === null && !changes.some((change) => change.id === id);
         })
         .filter((setting) => maySet(author.requester, setting));
-      for (const setting of unsigned) settings.push(await this.#signed(setting, setting.version + 1, author));
+      for (const setting of unsigned) settings.push(await this.#signed(setting, author));
     }
     return settings;
   }
 
-  async #signed({ id, value }: Change, nextVersion: number, author: Author): Promise<Setting> {
+  async #signed({ id, value }: Change, author: Author): Promise<Setting> {
     const known = this.#enforced.get(id)?.version ?? 0;
     // Must exceed the stop's own version, even if the local copy predates versioned stops.
-    const version = isCleared(value) ? Math.max(known, versionOfStop(value)) + 1 : nextVersion;
+    const version = (isCleared(value) ? Math.max(known, versionOfStop(value)) : known) + 1;
     const setting = { id, value: plainValue(value), version };
     try {
       const signature = await signRecord(author, settingDigest(setting));
@@ -327,7 +320,7 @@ export class AgreedSettings implements Service {
   async #takeVerified(): Promise<void> {
     let isChanged = false;
     for (const setting of this.records.unverified()) {
-      if (this.records.unverifiedAt(setting.id) !== setting) continue;
+      if (!this.records.isUnverified(setting)) continue;
       if (await this.#isGood(setting)) isChanged = this.#take(setting) || isChanged;
     }
     if (isChanged) {

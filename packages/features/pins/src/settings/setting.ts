@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { canonicalJson, defineCollection } from "@pi-controller/document";
-import { lineageField } from "@pi-controller/feature/lineage";
+import { lineageField } from "@pi-controller/feature/resources/migrations";
 import { type EmergencyStop, emergencyStopSchema } from "@pi-controller/hardware/schemas";
 import type { Requester } from "@pi-controller/procedures";
 import { type Access, nodeIdSchema } from "@pi-controller/schema";
@@ -28,6 +28,7 @@ export const settingSchema = z.object({
   signature: z.string().max(8_192).nullable(),
   /** For a stop: the member that received the request, and its signature attesting to that. */
   witness: z.object({ node: nodeIdSchema, signature: z.string().max(128) }).nullable(),
+  // Only the quotas and the policy had one.
   ...lineageField,
 });
 export type Setting = z.infer<typeof settingSchema>;

@@ -1,9 +1,8 @@
 // Release 0.4.0 kept the latest change of each rule in the collection `rule-changes`.
 import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
-import { lineageField } from "@pi-controller/feature/lineage";
 import type { Edit, Formerly } from "@pi-controller/feature/resources";
-import { formerSource, withLostEdits } from "@pi-controller/feature/resources/migrations";
+import { formerSource, lineageField, withLostEdits } from "@pi-controller/feature/resources/migrations";
 import { nodeIdSchema, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { digestOfSpec, type EarlierText } from "../change.ts";

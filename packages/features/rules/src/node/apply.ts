@@ -1,6 +1,7 @@
 // How a node applies the edits of rules, in an order that never leaves an output without its block.
-import { hasSeen } from "@pi-controller/feature/lineage";
+
 import type { Attempt, Due, OnNodes, Wanted } from "@pi-controller/feature/resources";
+import { hasSeenApplied } from "@pi-controller/feature/resources";
 import { demand, type Requester } from "@pi-controller/procedures";
 import { MAX_GROUP_SIZE } from "@pi-controller/runtime/group-commit";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -94,7 +95,7 @@ function needsChange(components: Components, due: DueRule): boolean {
     if (isSame || wasSentDirectly(change, self)) return false;
     throw new MeshError("FAILED_PRECONDITION", "The rule was changed on its node in the meantime");
   }
-  if (applied !== undefined && !hasSeen(edit, applied) && endedBlocks(change, self, held).length > 0)
+  if (!hasSeenApplied({ applied, edit }) && endedBlocks(change, self, held).length > 0)
     throw new MeshError("FAILED_PRECONDITION", "That would end a block which its author had not seen");
   return true;
 }

@@ -1,7 +1,7 @@
 // What a feature tells the store about a kind that runs on nodes.
 import type { CallContext } from "@pi-controller/procedures";
 import type { NodeId } from "@pi-controller/schema";
-import { lineageSchema } from "@pi-controller/trust/lineage";
+import { editOf, hasSeen, lineageSchema } from "@pi-controller/trust/lineage";
 import * as z from "zod";
 import type { NodeStatus, ReportedEdit } from "../../node-status.ts";
 import type { StateMap } from "../../state/index.ts";
@@ -36,6 +36,11 @@ export type Applied = z.infer<typeof appliedSchema>;
 /** What this node has yet to apply. */
 export interface Due<Spec> extends Wanted<Spec> {
   readonly applied: Applied | undefined;
+}
+
+/** Whether the edit builds on the one that this node has applied last. Without their lineages that is unknown, and assumed. */
+export function hasSeenApplied({ applied, edit }: Pick<Due<unknown>, "applied" | "edit">): boolean {
+  return applied?.lineage === undefined || edit.lineage === undefined || hasSeen(edit, editOf(applied));
 }
 
 /** A node that has not applied an edit. */

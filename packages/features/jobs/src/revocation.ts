@@ -39,19 +39,20 @@ export function demandTriggerable(context: Context, schedule: AcceptedJob): void
   if (untrustedAuthor !== undefined) throw needsTakeover(id, untrustedAuthor);
 }
 
-/** A paused job of an earlier release can name any submitter. */
-export function signerNameOf({ evidence }: Context, { signed, submittedBy }: AcceptedJob): string {
-  return evidence.recallIntent(signed.signature).signer?.userName ?? submittedBy;
+/** A paused job of an earlier release can name any submitter, so only the signature tells. */
+export function isSignedBy({ evidence }: Context, { signed }: AcceptedJob, caller: Requester): boolean {
+  return evidence.recallIntent(signed.signature).signer?.userName === caller.userName;
 }
 
-/** The other user who has written a job, if it is suspended or its role exceeds their rights. */
+/** The user who has written a job, if it is suspended or its role exceeds their rights, and the caller has to take it over. */
 export function untrustedAuthorOf(context: Context, job: AcceptedJob, caller: Requester): string | undefined {
   const { role } = job.spec;
-  const { holdsRole } = context.evidence.recallIntent(job.signed.signature);
+  const { holdsRole, signer } = context.evidence.recallIntent(job.signed.signature);
   const wouldGain = suspensionOf(context, job) !== undefined || (role !== undefined && !holdsRole(role));
-  // The signer can put any name in `untrustedAuthor`, so that never excuses the signer.
-  const authors = [job.untrustedAuthor, wouldGain ? signerNameOf(context, job) : undefined];
-  return authors.find((author) => author !== undefined && author !== caller.userName);
+  const otherSigner =
+    wouldGain && !isSignedBy(context, job, caller) ? (signer?.userName ?? job.submittedBy) : undefined;
+  // A signer can put any name in `untrustedAuthor`, so even the caller's own does not spare the takeover.
+  return otherSigner ?? job.untrustedAuthor;
 }
 
 export function needsTakeover(id: string, author: string): MeshError {

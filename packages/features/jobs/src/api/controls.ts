@@ -20,7 +20,7 @@ export interface ControlComponents extends GatherComponents, Pick<SchedulerConte
   readonly history: Pick<LocalHistory, "latestRuns">;
   readonly peers: Pick<SchedulerRpc, "ask">;
   readonly queries: Pick<Queries, "find">;
-  readonly standing: Pick<StandingJobs, "isSignatureValid" | "refresh">;
+  readonly standing: Pick<StandingJobs, "isContested" | "isSignatureValid" | "refresh">;
   readonly store: JobStore;
   readonly submissions: Submissions;
 }
@@ -97,6 +97,12 @@ export class JobControls {
     const job = this.#standing(id);
     call.tell?.({ target: id });
     if (job.state === state && (await standing.isSignatureValid(job))) return this.localView(job);
+    if (state === "active" && standing.isContested(id)) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `The job ${id} has a newer change that this node cannot verify. Review its signatures first, or submit it again`,
+      );
+    }
     return this.localView(
       await submissions.revise({ ...job, untrustedAuthor: authorToNote(job) }, state, call),
     );

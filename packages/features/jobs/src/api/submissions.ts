@@ -37,7 +37,7 @@ import {
 import { moveWithinMs } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
 import type { AttachmentsPort, NameCheck, SchedulerContext } from "../ports.ts";
-import { signerNameOf } from "../revocation.ts";
+import { isSignedBy } from "../revocation.ts";
 import { requireRole } from "../roles/require-role.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
 import type { Audience } from "../secrets/messages.ts";
@@ -125,7 +125,7 @@ export class Submissions {
   async followTimeZone(timeZone: string, call: CallContext): Promise<void> {
     const { logger, standing, store } = this.#components;
     for (const job of store.standingJobs()) {
-      const isOwn = signerNameOf(this.#components, job) === call.requester.userName;
+      const isOwn = isSignedBy(this.#components, job, call.requester);
       if (!isOwn || job.spec.schedule?.timeZone === timeZone || !standing.followsZone(job.id)) continue;
       try {
         // A new signature would start a suspended job, or undo a deletion that this node has missed.

@@ -109,6 +109,14 @@ describe("a job whose role exceeds its author's rights", () => {
     await craft({ paused: true, untrustedAuthor: "ada" });
     await expect(mesh.call(resumeJob, { id: name })).rejects.toThrow("has commands from eve");
   });
+
+  it("needs a takeover by the admin whom it names, after another admin has paused it", async () => {
+    await craft({ paused: false, untrustedAuthor: "bob" });
+    await mesh.call(pauseJob, { id: name });
+    await expect(mesh.call(resumeJob, { id: name }, { user: "bob" })).rejects.toThrow(
+      "has commands from eve",
+    );
+  });
 });
 
 it("does not start what a stolen node has signed in a user's name when that user discards a conflict", async () => {

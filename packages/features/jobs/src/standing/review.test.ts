@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { deleteJob, getJob, pauseJob } from "../contract/index.ts";
+import { deleteJob, getJob, pauseJob, resumeJob } from "../contract/index.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
 
 const id = "task";
@@ -57,6 +57,13 @@ it("refuses to renew a job over a deletion that this node has missed", async () 
   await forge({ content: null });
   const [stored] = await mesh.signedRecords();
   await expect(stored?.keep(admin)).rejects.toThrow("newer change");
+});
+
+it("refuses to resume a job over a deletion that this node has missed", async () => {
+  const { forge, mesh } = await createMesh();
+  await mesh.call(pauseJob, { id });
+  await forge({ content: null });
+  await expect(mesh.call(resumeJob, { id })).rejects.toThrow("newer change");
 });
 
 it("does not change a schedule's time zone over a deletion that this node has missed", async () => {

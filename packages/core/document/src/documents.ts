@@ -246,11 +246,6 @@ export class Documents implements Service {
     return [...this.#forkedPeers].filter((peer) => this.#set.isAnnounced(peer));
   }
 
-  /** See `Store.localRefusal`. */
-  get localRefusal(): Error | undefined {
-    return this.#components.store.localRefusal;
-  }
-
   /** What fills the mesh document, once it is nearly full. */
   crowding(): Crowding | undefined {
     return this.#set.mesh.crowding;

@@ -37,7 +37,6 @@ export interface RulesContext
     | "timeZone"
   > {
   readonly documents: {
-    readonly localRefusal?: Error | undefined;
     readonly mesh: Pick<Context["documents"]["mesh"], "collection">;
     readonly own: Pick<Context["documents"]["own"], "collection">;
     node(node: NodeId): Pick<ReturnType<Context["documents"]["node"]>, "collection">;

@@ -124,7 +124,7 @@ async function signAgain<Spec extends object>(
   if (store.log.unverified().some(({ id, part }) => id === winner.id && part === winner.part))
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `${capitalized(store.subjectOf(nameOf(store, winner)))} has a newer change that this node cannot verify. Keep or delete that record first`,
+      `${capitalized(store.subjectOf(nameOf(store, winner)))} has a newer change that this node cannot verify. Review that record first, or save it again`,
     );
   await store.confirm(winner, replaces, call);
 }

@@ -261,7 +261,10 @@ export class AgreedSettings implements Service {
   /** @returns a setting for each change, and then any others that the author signs on this occasion */
   async #signAll(changes: readonly Change[], author: Author): Promise<Setting[]> {
     const settings: Setting[] = [];
-    for (const change of changes) settings.push(await this.#signed(change, author));
+    for (const change of changes)
+      settings.push(
+        await this.#signed({ ...change, version: this.#enforced.get(change.id)?.version ?? 0 }, author),
+      );
     if (settings.every(({ signature }) => signature !== null)) {
       // Also sign the unsigned settings that the author has rights to, so that nodes that join later accept them.
       const unsigned = this.#enforced
@@ -275,8 +278,11 @@ export class AgreedSettings implements Service {
     return settings;
   }
 
-  async #signed({ id, value }: Change, author: Author): Promise<Setting> {
-    const known = this.#enforced.get(id)?.version ?? 0;
+  /** @param change has the version that it replaces */
+  async #signed(
+    { id, value, version: known }: Change & Pick<Setting, "version">,
+    author: Author,
+  ): Promise<Setting> {
     // Must exceed the stop's own version, even if the local copy predates versioned stops.
     const version = (isCleared(value) ? Math.max(known, versionOfStop(value)) : known) + 1;
     const setting = { id, value: plainValue(value), version };

@@ -21,7 +21,7 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "The recovery saves each object again": /\.(revision|revisionId|correlationId): /,
   "A backup holds no earlier revisions": /\/(history|revisions) \.items\[[1-9]\d*\]\..*, now missing$/,
   "A secret gets another digest each time it is saved":
-    /\/history .*\.spec\.secretDigest: "\w+", now "|^\/cluster-templates\/.*\.spec\.revisions: \["\w+"\], now \["/,
+    /\/history .*\.spec\.(secretDigest|secrets): "\w+", now "|^\/cluster-templates\/.*\.spec\.revisions: \["\w+"\], now \["/,
   "A value that was restored is not a command of its user":
     /^\/devices.*holiday.*\.state\.(changedBy|reason)\./,
   "The recovery acts with an API token of its own":
@@ -51,10 +51,10 @@ const ALLOWED: Readonly<Record<string, RegExp>> = {
   "A successor gets its name through an edit, which is signed and adds a revision":
     /^\/signatures \.items\[Change of name of the node pi-\w\].*: missing, now |^\/nodes\/pi-\w\/revisions .*: missing, now /,
   "A successor had a name of its own": /^\/nodes\/pi-\w\/revisions \.initial\.name: /,
-  "A replacement gives a rule its new node through an edit, so the one before it is second in its history":
-    /^\/rules\/[\w-]+\/history \.items\[1\]\..*: missing, now /,
-  "A replacement moves the protection from restarts, which deletes that of the old node":
-    /^\/deletions \.items\[0\]\.(kind: missing, now "power protection"|(title|undo|key\.node|remedy|deletedBy|deletedAt): missing, now )/,
+  "A replacement gives a rule or job its new node through an edit, so the one before it is second in its history":
+    /^\/(rules|jobs)\/[\w-]+\/history \.items\[1\]\..*: missing, now /,
+  "A backup holds no deletions, and a replacement deletes the old node's protection from restarts":
+    /^\/deletions /,
   "A replacement keeps its own record": /^\/signatures \.items\[Saved settings of the revoked node /,
   "Nothing is left to delete": /^\/signatures \.items\[(Deletion|Revocation) of /,
   "The founding of a restored mesh sets these, and their own routes show them":

@@ -1,9 +1,9 @@
-// Saves rules again after a device was moved or renamed.
+// Saves rules again after a device was moved, or has changed its id.
 import { isDeepStrictEqual } from "node:util";
 import type { Renaming } from "@pi-controller/device-model";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { errorMessage, sleep } from "@pi-controller/runtime";
-import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
+import { errorMessage } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
   blocksOf,
   createRule,
@@ -16,16 +16,10 @@ import { copiesOf, Editor, type EditorComponents, verifiedTextOf } from "./edito
 import { asMigrated } from "./migrations/old-copies.ts";
 import type { RuleSignaturesContext } from "./ports.ts";
 import type { RuleState } from "./progress.ts";
-import {
-  currentSpec,
-  type PlacedRule,
-  type PlacedSpec,
-  placedSpecSchema,
-  withoutPlacement,
-} from "./published.ts";
+import { currentSpec, type PlacedRule, type PlacedSpec, withoutPlacement } from "./published.ts";
 import { renameInRule } from "./renaming.ts";
 import { divide, leadOf } from "./shares.ts";
-import { digestOf } from "./signature.ts";
+import { signedTextOf } from "./signature.ts";
 
 export interface DeviceChange {
   /** By their present names. */
@@ -34,9 +28,6 @@ export interface DeviceChange {
   /** Set if the devices, and so their rules, were waiting for a node that has been removed. */
   readonly removedNode?: NodeId | undefined;
 }
-
-const TEMPLATE_FOLLOWS_WITHIN_MS = 3_000;
-const POLL_MS = 100;
 
 type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
 
@@ -62,7 +53,6 @@ export async function followDevices(
       changed.add(name);
   const tried = new Set<string>();
   const warnings: string[] = [];
-  const deadlineMs = components.clock.monotonic() + TEMPLATE_FOLLOWS_WITHIN_MS;
   const isDue = ({ name, intended }: RuleState) =>
     !tried.has(name) &&
     intended.some(
@@ -73,11 +63,7 @@ export async function followDevices(
   for (let due = states().filter(isDue); due.length > 0; due = states().filter(isDue)) {
     for (const state of due.toSorted((one, other) => Number(blocks(other)) - Number(blocks(one)))) {
       tried.add(state.name);
-      const followed =
-        renaming !== undefined && state.intended.some(({ template }) => template !== undefined)
-          ? untilTemplateFollows(components, state.name, { ...renaming, deadlineMs })
-          : saveAgain(components, state, renaming, { ...call, isCarriedOver: true });
-      await followed.catch((error: unknown) =>
+      await saveAgain(components, state, renaming, { ...call, isCarriedOver: true }).catch((error: unknown) =>
         warnings.push(`The rule ${state.name} did not follow: ${errorMessage(error)}`),
       );
       // A thermostat or a sequence is a device too, which has moved with its rule.
@@ -85,24 +71,6 @@ export async function followDevices(
     }
   }
   return warnings;
-}
-
-/** A template's rule has no signature of its own, so only its node can save it again. */
-async function untilTemplateFollows(
-  { changes, clock }: Components,
-  rule: string,
-  { deadlineMs, from }: Renaming & { readonly deadlineMs: number },
-): Promise<void> {
-  const hasOldName = ({ intended, name }: RuleState) =>
-    name === rule && intended.some(({ spec }) => devicesOf(spec).includes(from));
-  while (changes.states().some(hasOldName)) {
-    if (clock.monotonic() >= deadlineMs)
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `If its template has made ${from}, it follows once its node is up. Otherwise edit that template`,
-      );
-    await sleep(clock, POLL_MS);
-  }
 }
 
 function blocks({ intended }: RuleState): boolean {
@@ -123,7 +91,12 @@ async function saveAgain(
 ): Promise<void> {
   const { calls, nodes, timeZone } = components;
   const [latest] = copiesOf(state);
-  const signed = verifiedTextOf(state) ?? (await signedTextOf(components, latest));
+  const signed = verifiedTextOf(state) ?? (await genuineTextOf(components, latest));
+  if (signed === undefined && latest.template !== undefined)
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `Edit it, or the template ${latest.template} that has made it`,
+    );
   if (signed === undefined)
     throw new MeshError("FAILED_PRECONDITION", "Nobody has signed it. Check it, and save it again");
   const running = asMigrated(signed, latest.spec, state.change !== undefined);
@@ -144,15 +117,12 @@ async function saveAgain(
 }
 
 /** For a rule without a signed change. Its published copy alone could be forged. */
-async function signedTextOf(
-  { signatures }: Components,
-  { node, signed, spec: { name } }: PlacedRule,
-): Promise<PlacedSpec | undefined> {
-  const spec = signed && placedSpecSchema.safeParse(parseJson(signed.text)).data;
-  if (signed === undefined || spec?.name !== name) return undefined;
-  const digest = digestOf(leadOf(spec, node), signed.text);
+async function genuineTextOf({ signatures }: Components, copy: PlacedRule): Promise<PlacedSpec | undefined> {
+  const signed = signedTextOf(copy);
+  if (signed === undefined) return undefined;
+  const { digest, signature, spec } = signed;
   const isGenuine =
     (await signatures.wasAccepted(digest)) ||
-    (await signatures.problemOf({ signature: signed.signature, digest, rights: [] })) === undefined;
+    (await signatures.problemOf({ signature, digest, rights: [] })) === undefined;
   return isGenuine ? spec : undefined;
 }

@@ -1,6 +1,6 @@
 import type { Signed, SignedRecord } from "@pi-controller/feature";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { type Access, type NodeId, parseJson, type SignatureProblem } from "@pi-controller/schema";
+import type { Access, NodeId, SignatureProblem } from "@pi-controller/schema";
 import { submissionFor } from "./change.ts";
 import { deleteRule, enableRule, rightsToRun } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
@@ -10,14 +10,13 @@ import type { RuleSignaturesContext, RuleSignaturesPorts, RulesComponents } from
 import {
   type PlacedRule,
   type PlacedSpec,
-  placedSpecSchema,
   publishedRules,
   rulesCollection,
   type SignedRule,
 } from "./published.ts";
 import { demandEffects } from "./rights.ts";
 import { leadOf } from "./shares.ts";
-import { digestOf } from "./signature.ts";
+import { signedTextOf } from "./signature.ts";
 import { signRule } from "./signing.ts";
 
 /** A rule's node keeps running it despite any other problem, because it has verified the signature when the rule was saved. */
@@ -32,6 +31,7 @@ interface Entry extends SignedRule {
   /** The nodes that have this signature. One that has missed a renewal has an entry of its own. */
   readonly holders: readonly NodeId[];
   readonly spec: PlacedSpec;
+  readonly digest: string;
 }
 
 /** The enabled rules of all nodes, and their job grants, as entries of the mesh's list of signed records. */
@@ -69,7 +69,7 @@ export class SignedRules {
         records.push({
           ...record,
           // Renewing it signs the whole rule, so the id that the user has reviewed must change with the rule.
-          key: `${digestOf(node, entry.text)}/${job}`,
+          key: `${entry.digest}/${job}`,
           description: `Permission for the rule ${spec.name} on ${this.#components.nodes.nameOf(node)} to run the job ${job}`,
           isInEffect: record.problem === undefined,
           // A grant goes only with its rule, which is listed too.
@@ -106,25 +106,24 @@ export class SignedRules {
 
   #entries(copies: readonly PlacedRule[] = publishedRules(this.#components)): Entry[] {
     const entries = new Map<string, Entry>();
-    for (const { node: holder, signed, spec: published } of copies) {
-      const spec = signed && placedSpecSchema.safeParse(parseJson(signed.text)).data;
-      if (signed === undefined || spec?.name !== published.name) continue;
-      const node = leadOf(spec, holder);
-      const key = `${digestOf(node, signed.text)}/${signed.signature}`;
+    for (const copy of copies) {
+      const signed = signedTextOf(copy);
+      if (signed === undefined) continue;
+      const node = leadOf(signed.spec, copy.node);
+      const key = `${signed.digest}/${signed.signature}`;
       const { holders = [], jobGrants = {} } = entries.get(key) ?? {};
       entries.set(key, {
         ...signed,
         node,
-        spec,
-        holders: [...holders, holder],
-        jobGrants: holder === node ? signed.jobGrants : jobGrants,
+        holders: [...holders, copy.node],
+        jobGrants: copy.node === node ? signed.jobGrants : jobGrants,
       });
     }
     return [...entries.values()];
   }
 
-  #signatureOf({ node, signature, spec, text }: Entry): Signed & { readonly rights: readonly Access[] } {
-    return { signature, digest: digestOf(node, text), rights: rightsToRun(spec, this.#components.rights) };
+  #signatureOf({ digest, signature, spec }: Entry): Signed & { readonly rights: readonly Access[] } {
+    return { signature, digest, rights: rightsToRun(spec, this.#components.rights) };
   }
 
   /** By job. */
@@ -147,7 +146,7 @@ export class SignedRules {
     signed: Signed,
   ): Promise<Omit<SignedRecord, "description" | "isInEffect" | "key" | "remove">> {
     const { isStopping, nodes, signatures } = this.#components;
-    const { holders, node, spec } = entry;
+    const { digest, holders, spec } = entry;
     return {
       ...signed,
       holders,
@@ -156,7 +155,7 @@ export class SignedRules {
       ),
       problem: await signatures.problemOf(signed),
       rights: [...this.#signatureOf(entry).rights, { verb: "update", resource: "rules", name: spec.name }],
-      wasVerified: await signatures.wasAccepted(digestOf(node, entry.text)),
+      wasVerified: await signatures.wasAccepted(digest),
       keep: (call) => this.#keep(entry, call),
     };
   }

@@ -166,7 +166,7 @@ export class Applier {
     await devices.hold(new Map(holds));
   }
 
-  /** The user who renames a device can save only the rules that users have signed. */
+  /** For a rename that 0.4.0 has left pending, which changes the device's id. Its user could save only the rules that users have signed. */
   async #renameInRules(): Promise<void> {
     const { author, made, rules } = this.#components;
     const renamings = [...made.devices.values()].flatMap(({ formerName, name }) =>

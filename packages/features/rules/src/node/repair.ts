@@ -1,14 +1,12 @@
 // Takes the rules that a damaged file has lost from the node's document.
 import type { State } from "@pi-controller/feature/state";
-import { parseJson } from "@pi-controller/schema";
 import { appliedFormat, fingerprintOf } from "../change.ts";
 import { rightsToRun } from "../contract/index.ts";
 import { stagesOf } from "../engine/sequence-stages.ts";
 import { asMigrated } from "../migrations/old-copies.ts";
 import type { RulesComponents } from "../ports.ts";
-import { type PublishedRule, placedSpecSchema, rulesCollection } from "../published.ts";
-import { leadOf } from "../shares.ts";
-import { digestOf } from "../signature.ts";
+import { type PublishedRule, rulesCollection } from "../published.ts";
+import { signedTextOf } from "../signature.ts";
 import type { VerifierComponents } from "../verified-spec.ts";
 import type { RuleFile, StoredRule } from "./rule-file.ts";
 
@@ -52,18 +50,15 @@ export async function repairRules(components: Components, file: RuleFile): Promi
 /** It is not enough that the text was once accepted: the rule runs with the rights of whoever the stored signature names. */
 async function verified(
   { nodes, rights, signatures }: Components,
-  { author, followsZone, isSuspended, revision, signed, spec: published, updatedAt }: PublishedRule,
+  copy: PublishedRule,
 ): Promise<StoredRule | undefined> {
-  if (signed === undefined || !published.enabled) return undefined;
-  const spec = placedSpecSchema.safeParse(parseJson(signed.text)).data;
-  if (spec === undefined || spec.name !== published.name) return undefined;
+  const signed = signedTextOf({ ...copy, node: nodes.self });
+  if (signed === undefined || !copy.spec.enabled) return undefined;
+  const { digest, jobGrants, signature, spec, text } = signed;
   if (spec.placement?.shares.some(({ node }) => node === nodes.self) === false) return undefined;
-  const problem = await signatures.problemOf({
-    digest: digestOf(leadOf(spec, nodes.self), signed.text),
-    signature: signed.signature,
-    rights: rightsToRun(spec, rights),
-  });
+  const problem = await signatures.problemOf({ digest, signature, rights: rightsToRun(spec, rights) });
   if (problem !== undefined) return undefined;
-  const rule = { ...signed, author, followsZone, revision, spec, updatedAt };
+  const { author, followsZone, isSuspended, revision, updatedAt } = copy;
+  const rule = { text, signature, jobGrants, author, followsZone, revision, spec, updatedAt };
   return isSuspended ? { ...rule, isSuspended, suspension: STILL_SUSPENDED } : rule;
 }

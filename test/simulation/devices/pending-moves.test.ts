@@ -230,6 +230,21 @@ it("keeps the block of an output whose move is taken back before its rules are",
   expect(await bringBack()).toEqual([]);
 });
 
+it("the rules of a pending move follow if its new node comes back just before they are saved", async () => {
+  const home = await homeWithBlockedPump(1);
+  const bringBack = await cutOff(home, 2);
+  const rules = home.rules();
+  const follow = rules.follow.bind(rules);
+  vi.spyOn(rules, "follow").mockImplementation(async (...change) => {
+    home.mesh.hub.healAll();
+    await home.mesh.peer(0).connect(nodeIdOf(2));
+    return follow(...change);
+  });
+  expect([(await moveLater(home)).warnings, await bringBack()]).toEqual([undefined, []]);
+  await expectToRunOnceUnblocked(home, "pump");
+  await expectNothingPending(home);
+});
+
 it("a room that a device gets on its former node during a move is listed until it is given again", async () => {
   const home = await Home.start(3);
   await home.add("pump", { kind: "switch", gpio: 17 }, 1);

@@ -194,6 +194,7 @@ export interface DeviceRules {
       readonly devices: readonly string[];
       readonly renaming?: Renaming;
       readonly removedNode?: NodeId | undefined;
+      readonly absentNodes?: readonly NodeId[];
     },
     call: CallContext,
   ): Promise<string[]>;

@@ -4,14 +4,7 @@ import type { Renaming } from "@pi-controller/device-model";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
-import {
-  blocksOf,
-  createRule,
-  devicesOf,
-  needsPassword,
-  ruleInTimeZone,
-  updateRule,
-} from "./contract/index.ts";
+import { blocksOf, createRule, devicesOf, ruleInTimeZone } from "./contract/index.ts";
 import { copiesOf, Editor, type EditorComponents, verifiedTextOf } from "./editor.ts";
 import { asMigrated } from "./migrations/old-copies.ts";
 import type { RuleSignaturesContext } from "./ports.ts";
@@ -27,6 +20,8 @@ export interface DeviceChange {
   readonly renaming?: Renaming;
   /** Set if the devices, and so their rules, were waiting for a node that has been removed. */
   readonly removedNode?: NodeId | undefined;
+  /** The nodes that the devices have yet to reach. The rules wait for those, even if they are up. */
+  readonly absentNodes?: readonly NodeId[];
 }
 
 type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
@@ -38,10 +33,11 @@ type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
  */
 export async function followDevices(
   components: Components,
-  { devices, removedNode, renaming }: DeviceChange,
+  change: DeviceChange,
   call: CallContext,
 ): Promise<string[]> {
   const { changes } = components;
+  const { devices, removedNode, renaming } = change;
   const states = () => [
     ...changes.states(),
     ...(removedNode === undefined ? [] : changes.strandedOn(removedNode)),
@@ -63,7 +59,7 @@ export async function followDevices(
   for (let due = states().filter(isDue); due.length > 0; due = states().filter(isDue)) {
     for (const state of due.toSorted((one, other) => Number(blocks(other)) - Number(blocks(one)))) {
       tried.add(state.name);
-      await saveAgain(components, state, renaming, { ...call, isCarriedOver: true }).catch((error: unknown) =>
+      await saveAgain(components, state, change, { ...call, isCarriedOver: true }).catch((error: unknown) =>
         warnings.push(`The rule ${state.name} did not follow: ${errorMessage(error)}`),
       );
       // A thermostat or a sequence is a device too, which has moved with its rule.
@@ -86,7 +82,7 @@ function isMisplaced({ devices }: Components, { node, spec }: PlacedRule): boole
 async function saveAgain(
   components: Components,
   state: RuleState,
-  renaming: Renaming | undefined,
+  { absentNodes = [], renaming }: DeviceChange,
   call: CallContext,
 ): Promise<void> {
   const { calls, nodes, timeZone } = components;
@@ -103,17 +99,16 @@ async function saveAgain(
   const spec = withoutPlacement(currentSpec({ ...latest, spec: running }, timeZone()));
   const renamed = renaming === undefined ? spec : renameInRule(spec, renaming);
   const request = latest.followsZone === true ? ruleInTimeZone(renamed, undefined) : renamed;
-  const isStranded = state.intended.every(({ node }) => !nodes.all().includes(node));
-  if (needsPassword(spec) && !isStranded) {
-    demand(call.requester, { verb: "update", resource: "rules", name: spec.name });
-    await new Editor(components).update(
-      request,
-      { allowPending: true, isConfirmed: true },
-      { ...call, ifMatch: undefined, tell: () => {} },
-    );
+  if (state.intended.every(({ node }) => !nodes.all().includes(node))) {
+    await calls.call(createRule, { ...request, allowPending: true }, call);
     return;
   }
-  await calls.call(isStranded ? createRule : updateRule, { ...request, allowPending: true }, call);
+  demand(call.requester, { verb: "update", resource: "rules", name: spec.name });
+  await new Editor(components).update(
+    request,
+    { absentNodes, allowPending: true, isConfirmed: true },
+    { ...call, ifMatch: undefined, tell: () => {} },
+  );
 }
 
 /** For a rule without a signed change. Its published copy alone could be forged. */

@@ -118,7 +118,14 @@ async function bringDependents(
     devices.push(thermostat.record.name);
     warnings.push(...(await bringThermostat(components, thermostat, node, call)));
   }
-  return [...warnings, ...((await rules?.follow({ devices, removedNode }, call)) ?? [])];
+  // A node that has just come back may not know of the move yet, and would refuse the rules.
+  const isPending =
+    catalog
+      .all()
+      .get(name)
+      ?.some(({ pending }) => pending?.change === "move-in") === true;
+  const absentNodes = isPending ? [node] : [];
+  return [...warnings, ...((await rules?.follow({ absentNodes, devices, removedNode }, call)) ?? [])];
 }
 
 /** A thermostat has to be on the node of its outputs, so it follows the last of them. */

@@ -1,5 +1,12 @@
 // A node that was off or cut off still has a device that has moved since.
-import { cancelDeviceChange, getDevice, setDevice, updateDevice } from "@pi-controller/devices/contract";
+import {
+  cancelDeviceChange,
+  createDevice,
+  getDevice,
+  resetDevice,
+  setDevice,
+  updateDevice,
+} from "@pi-controller/devices/contract";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
 import { describe, expect, it } from "vitest";
 import { Home } from "./home.ts";
@@ -32,6 +39,17 @@ function moveBack(home: Home, name = "pump") {
 async function placesOf(home: Home): Promise<string[]> {
   const { duplicates = [], node } = await home.call(getDevice, { name: "pump" });
   return [node, ...duplicates];
+}
+
+async function heal(home: Home): Promise<void> {
+  home.mesh.hub.healAll();
+  await home.mesh.connectAll();
+  await home.run(GONE_MS);
+}
+
+async function discardConflict(home: Home, at = 0): Promise<void> {
+  const [conflict] = (await home.feature(at).conflicts?.()) ?? [];
+  await home.finish(conflict?.discard(contextOf()) ?? expect.unreachable());
 }
 
 describe.each([
@@ -85,6 +103,18 @@ describe.each([
     await bringBack();
     expect((await home.state("water")).values["count"]).toBe(6);
   });
+
+  it("keeps the value that it was given elsewhere", async () => {
+    const home = await Home.start(3);
+    await home.add("limit", { kind: "number", min: 0, max: 30 }, 1);
+    await home.set("limit", 25);
+    const bringBack = await takeDown(home, 1);
+    await move(home, "limit", 2);
+    await home.set("limit", 5);
+    await moveBack(home, "limit");
+    await bringBack();
+    expect((await home.state("limit")).values).toEqual({ value: 5 });
+  });
 });
 
 it("an edit of a device that has returned unseen keeps the trip that it has got since", async () => {
@@ -114,8 +144,7 @@ it("discarding a return that has lost to an edit of the stale copy keeps that ed
   await moveBack(home);
   await home.call(updateDevice, { name: "pump", gpio: 22 }, { at: 1 });
   await bringBack();
-  const [conflict] = (await home.feature().conflicts?.()) ?? [];
-  await home.finish(conflict?.discard(contextOf()) ?? expect.unreachable());
+  await discardConflict(home);
   await home.run(GONE_MS);
   expect(await home.call(getDevice, { name: "pump" })).toMatchObject({
     node: nodeIdOf(1),
@@ -148,6 +177,98 @@ it("a refused move off a node that is off keeps the edit that was waiting for th
   });
 });
 
+it("a return keeps the trip that the stale copy has got meanwhile", async () => {
+  const home = await homeWithPump();
+  await home.set("pump", "on");
+  const bringBack = await cutOff(home, 1);
+  await move(home, "pump", 2);
+  await moveBack(home);
+  await home.run(UNTIL_TRIPPED_MS);
+  await bringBack();
+  expect((await home.state("pump")).protection?.trip?.cause).toBe("time-limit");
+});
+
+it("a return lists the room that the stale copy has got meanwhile, until it is given again", async () => {
+  const home = await homeWithPump();
+  const bringBack = await cutOff(home, 1);
+  await move(home, "pump", 2);
+  await home.call(updateDevice, { name: "pump", room: "Shed" });
+  await moveBack(home);
+  await home.call(updateDevice, { name: "pump", room: "Cellar" }, { at: 1 });
+  await bringBack();
+  expect(await home.problems(1)).toMatchObject([{ text: expect.stringContaining("room: Cellar, now Shed") }]);
+  await home.call(updateDevice, { name: "pump", room: "Cellar" });
+  await home.run(1_000);
+  expect(await home.problems(1)).toEqual([]);
+});
+
+describe("a return that has lost to an edit of the stale copy", () => {
+  async function lostReturn(): Promise<Home> {
+    const home = await homeWithPump();
+    const bringBack = await cutOff(home, 1);
+    await move(home, "pump", 2);
+    await home.set("pump", "on");
+    await home.run(UNTIL_TRIPPED_MS);
+    await moveBack(home);
+    await home.call(updateDevice, { name: "pump", gpio: 22 }, { at: 1 });
+    await bringBack();
+    return home;
+  }
+
+  it("still brings its trip", async () => {
+    const home = await lostReturn();
+    expect((await home.state("pump")).protection?.trip?.cause).toBe("time-limit");
+  });
+
+  it.each<[string, (home: Home) => Promise<unknown>]>([
+    ["edited", (home) => home.call(updateDevice, { name: "pump", maxOnSeconds: 200 })],
+    ["rid of the conflict", (home) => discardConflict(home)],
+  ])("leaves the device running when that is reset, and then %s", async (_what, change) => {
+    const home = await lostReturn();
+    await home.call(resetDevice, { name: "pump" });
+    await home.set("pump", "on");
+    await change(home);
+    await home.run(GONE_MS);
+    const { protection, values } = await home.state("pump");
+    expect([values, protection?.trip, await home.feature().conflicts?.()]).toEqual([
+      { on: 1 },
+      undefined,
+      [],
+    ]);
+  });
+});
+
+it("cancelling a failed edit of a device that has returned unseen leaves it on its node", async () => {
+  const home = await homeWithPump();
+  const bringBack = await switchOff(home, 1);
+  await move(home, "pump", 2);
+  await moveBack(home);
+  await home.run(1_000);
+  home.mesh.hub.partition([[nodeIdOf(0)], [nodeIdOf(1), nodeIdOf(2)]]);
+  await bringBack();
+  const lamp = { name: "lamp", node: nodeIdOf(1), kind: "switch", gpio: 22 } as const;
+  await home.call(createDevice, lamp, { at: 1 });
+  await home.call(updateDevice, { name: "pump", gpio: 22, ...PENDING });
+  await heal(home);
+  const { pending } = await home.call(getDevice, { name: "pump" });
+  expect(pending).toMatchObject({ change: "update", state: "failed" });
+  await home.call(cancelDeviceChange, { name: "pump" });
+  await home.run(GONE_MS);
+  expect(await placesOf(home)).toEqual([nodeIdOf(1)]);
+  await expectNothingPending(home);
+});
+
+it("an edit of a copy that a move has left behind does not delete the device on its new node", async () => {
+  const home = await homeWithPump();
+  const bringBack = await cutOff(home, 1);
+  await move(home, "pump", 2);
+  await home.call(updateDevice, { name: "pump", gpio: 22 }, { at: 1 });
+  await bringBack();
+  await home.call(updateDevice, { name: "pump", node: nodeIdOf(1), gpio: 23 });
+  await home.run(GONE_MS);
+  expect(await placesOf(home)).toContain(nodeIdOf(2));
+});
+
 it("a move that has lost leaves no copy, even if the winning one was edited since", async () => {
   const home = await homeWithPump();
   home.kill(1);
@@ -163,9 +284,28 @@ it("a move that has lost leaves no copy, even if the winning one was edited sinc
   await home.run(GONE_MS);
   const bringBack = await switchOff(home, 2);
   await home.call(updateDevice, { name: "pump", gpio: 22, ...PENDING }, { at: 1 });
-  home.mesh.hub.healAll();
-  await home.mesh.connectAll();
-  await home.run(GONE_MS);
+  await heal(home);
   await bringBack();
+  expect(await placesOf(home)).toEqual([nodeIdOf(2)]);
+});
+
+it("a move that has lost leaves no copy, even if its conflict was discarded while its node was off", async () => {
+  const home = await homeWithPump();
+  home.kill(1);
+  home.mesh.hub.partition([[nodeIdOf(0)], [nodeIdOf(2)]]);
+  await home.run(GONE_MS);
+  await move(home, "pump", 0);
+  await home.run(1_000);
+  await home.call(updateDevice, { name: "pump", node: nodeIdOf(2) }, { at: 2 });
+  const bringWinnerBack = await switchOff(home, 2);
+  await home.begin(1);
+  await heal(home);
+  const bringLoserBack = await switchOff(home, 0);
+  await bringWinnerBack();
+  const bringWinnerBackAgain = await switchOff(home, 2);
+  await home.call(updateDevice, { name: "pump", node: nodeIdOf(2), gpio: 22, ...PENDING }, { at: 1 });
+  await discardConflict(home, 1);
+  await bringWinnerBackAgain();
+  await bringLoserBack();
   expect(await placesOf(home)).toEqual([nodeIdOf(2)]);
 });

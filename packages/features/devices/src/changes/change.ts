@@ -52,7 +52,7 @@ export function wantedBy({ id, text }: Pick<Change, "id" | "text">): Version | u
   return settings && { id, settings };
 }
 
-/** Whether the device comes back from elsewhere to a node that has not let go of it yet. That node's copy is stale, and is replaced. */
+/** Whether the device comes back from elsewhere to a node that has not let go of it yet. That node keeps its copy, and brings it up to date. */
 export function isReturn(change: Change): boolean {
   return change.replaces[0] !== ABSENT && (moveOf(change)?.from ?? change.node) !== change.node;
 }
@@ -73,13 +73,11 @@ export function replaces(change: Change, held: Version | undefined): boolean {
   return change.replaces.includes(fingerprintOf(held, change.part));
 }
 
-/** The labels of this version, if a deletion's author has seen others. */
-export function labelsLostBy(
-  { labelsSeen }: Change,
-  held: Version | undefined,
-): Partial<DeviceSettings> | undefined {
-  if (held === undefined || labelsSeen === undefined) return undefined;
-  return fingerprintOf(held, "labels") === labelsSeen ? undefined : partOf(held.settings, "labels");
+/** The labels of this version, if a deletion or a return drops them, and its author has seen others. */
+export function labelsLostBy(change: Change, held: Version | undefined): Partial<DeviceSettings> | undefined {
+  if (held === undefined || change.labelsSeen === undefined) return undefined;
+  const known = [change.labelsSeen, fingerprintOf(outcomeOf(change, held), "labels")];
+  return known.includes(fingerprintOf(held, "labels")) ? undefined : partOf(held.settings, "labels");
 }
 
 /** The device after the change. One that it creates also takes the other part from it. */

@@ -95,11 +95,13 @@ export function problemOf(components: ConflictComponents, open: OpenChanges): Pr
 /** Only a user can give them to the device on its new node. The problem ends with the next edit of its labels. */
 export function lostLabelsProblem(
   { catalog, membership }: ConflictComponents,
-  { id, labelsSeen, node }: Change,
+  change: Change,
   lost: object | undefined,
 ): Problem | undefined {
+  const { id, labelsSeen, node, text } = change;
+  const carried = text === null ? labelsSeen : fingerprintOf(wantedBy(change), "labels");
   const moved = lost && catalog.entries().find(({ record }) => record.id === id);
-  if (moved === undefined || fingerprintOf(moved.record, "labels") !== labelsSeen) return undefined;
+  if (moved === undefined || fingerprintOf(moved.record, "labels") !== carried) return undefined;
   const [name, formerNode] = [nameOf(moved.info), membership.nameOf(node)];
   const unset = Object.fromEntries(LABELS.map((label) => [label, undefined]));
   const changes = describeChanges(moved.record.settings, { ...unset, ...lost });

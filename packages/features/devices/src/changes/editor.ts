@@ -146,10 +146,13 @@ export class ChangeEditor {
     const isEdited = (part: Part) =>
       edit === undefined ||
       (part !== "name" && !isDeepStrictEqual(partOf(edit.before, part), partOf(edit.after, part)));
+    // An edit of a copy that a move has left behind must not take the device from its new node.
+    const isLeftBehind = ({ id, node, wanted: { spec } }: NodeChange) =>
+      spec?.id === id && spec.node !== node;
     return this.cancel(
       place,
       call,
-      ({ change, status }) => status.state === "failed" && isEdited(change.part),
+      ({ change, status }) => status.state === "failed" && isEdited(change.part) && !isLeftBehind(change),
     );
   }
 
@@ -197,19 +200,22 @@ export class ChangeEditor {
     { name, node, part }: Place & Pick<Change, "part">,
     seen: PlannedDevice | undefined,
     wanted: PlannedDevice | undefined,
+    newMove?: string,
   ): Change {
     const { catalog, changes } = this.#components;
     const earlier = changes.byNode.at({ id: "", name, node, part });
     const draft = { name, node, part, replaces: this.#replacedBy(earlier, fingerprintOf(seen, part)) };
-    if (wanted === undefined) {
-      const labelsSeen = fingerprintOf(catalog.publishedAt({ name, node }), "labels");
-      return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null, labelsSeen };
-    }
+    const published = catalog.publishedAt({ name, node });
+    const labelsSeen = fingerprintOf(published, "labels");
+    if (wanted === undefined) return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null, labelsSeen };
     const { channels, id, intervalSeconds, resource, settings } = wanted;
     const plan = JSON.parse(canonicalJson({ channels, intervalSeconds, resource })) as Change["plan"];
     // An edit of a device that is on its way must not drop its protection.
-    const move = earlier?.id === id && this.#isOpen(earlier) ? earlier.move : undefined;
-    return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && { plan, move }) };
+    const state = earlier?.id === id ? changes.byNode.statusOf(earlier).state : "applied";
+    const isOnItsWay = state === "pending" || (state === "failed" && published?.id !== id);
+    const move = newMove ?? (isOnItsWay ? earlier?.move : undefined);
+    const wiring = { plan, move, ...(move !== undefined && { labelsSeen }) };
+    return { ...draft, id, text: canonicalJson(settings), ...(part === "wiring" && wiring) };
   }
 
   #moveDraft(
@@ -218,9 +224,14 @@ export class ChangeEditor {
     { device, move, node }: Omit<Destination, "isUp">,
     waits = false,
   ): Change {
-    const draftAt = (at: NodeId, wanted?: PlannedDevice): Change =>
-      this.#draft({ name, node: at, part: "wiring" }, this.#shownAt({ name, node: at }).shown, wanted);
-    const arrival = { ...draftAt(node, device), move: canonicalJson(move) };
+    const draftAt = (at: NodeId, wanted?: PlannedDevice, newMove?: string): Change =>
+      this.#draft(
+        { name, node: at, part: "wiring" },
+        this.#shownAt({ name, node: at }).shown,
+        wanted,
+        newMove,
+      );
+    const arrival = draftAt(node, device, canonicalJson(move));
     // A node that has refused an earlier move of the device may still accept it.
     const awaiting = this.#openElsewhere(arrival).filter(
       ({ id, node: other, text }) => id === device.id && text !== null && other !== from,

@@ -24,7 +24,6 @@ import {
   outcomeOf,
   replaces,
   rightToMake,
-  type Version,
   wantedBy,
 } from "./change.ts";
 import { deletionFor, type NodeChange, type NodeChanges, sharesOf } from "./node-changes.ts";
@@ -39,9 +38,11 @@ const resultSchema = z.object({
   /** The fingerprints of the part before and after the change. */
   before: z.string(),
   after: z.string(),
-  /** The digest of the move that the change has carried. */
+  /** The digest of the last move to this node that it has applied. */
   move: z.string().optional(),
-  /** For a deletion: the labels that the device had, if they were edited since its author saw them. */
+  /** The digest of the last return whose protection it has taken over, even if it has then refused the rest. */
+  inherited: z.string().optional(),
+  /** For a deletion or a return: the labels that the device had, if they were edited since its author saw them. */
   lostLabels: z.record(z.string(), z.unknown()).optional(),
 });
 type Result = z.infer<typeof resultSchema>;
@@ -98,7 +99,10 @@ export class Follower {
   }
 
   /** See `NodeBehaviour.apply`. */
-  async apply(due: Due<Change>, { retryLater }: Attempt<Change>): Promise<string | null | undefined> {
+  async apply(
+    due: Due<Change>,
+    { noteResult, retryLater }: Attempt<Change>,
+  ): Promise<string | null | undefined> {
     const { changes, receipts } = this.#components;
     const change = this.#shareOf(due);
     // An old card has forgotten what this node has applied since.
@@ -106,7 +110,8 @@ export class Follower {
     const isHandedOver = this.starting.has(change.name) && changes.isUnderWay(change);
     if (changes.isHeldBack(change) && !isHandedOver) return undefined;
     try {
-      const result = await this.#bringAbout(change, resultIn(due.applied));
+      const last = await this.#inheritProtection(change, resultIn(due.applied), noteResult);
+      const result = await this.#bringAbout(change, last);
       receipts.leave(change, "applied");
       return JSON.stringify(result);
     } catch (error) {
@@ -132,11 +137,35 @@ export class Follower {
     if (share !== undefined) return changes.at(share)?.wanted.id === id ? share : undefined;
     // A move to this node has lost to a concurrent one, whose author could not name this node. The winner may have been edited since.
     if (spec?.part !== "wiring" || spec.text === null) return undefined;
-    if (spec.move === undefined && !changes.hasLost(due)) return undefined;
-    const { after = ABSENT } = resultIn(applied) ?? {};
+    const { after = ABSENT, move } = resultIn(applied) ?? {};
+    if ((spec.move ?? move) === undefined) return undefined;
     const place = { id: spec.id, node: network.self };
     const held = after === ABSENT ? undefined : catalog.publishedWithId(place);
     return held && deletionFor({ ...place, replaces: [after] }, held.name, due);
+  }
+
+  /**
+   * The other node lets go whether or not this one accepts a return, so the trip comes first. It comes once, so that a reset lasts.
+   *
+   * @returns `last`, with a note of that
+   */
+  async #inheritProtection(
+    change: NodeChange,
+    last: Result | undefined,
+    noteResult: Attempt<Change>["noteResult"],
+  ): Promise<Result | undefined> {
+    const protection = moveOf(change)?.belongings.original?.protection;
+    const inherited = digestOfMove(change);
+    if (protection === undefined || !isReturn(change) || [last?.inherited, last?.move].includes(inherited))
+      return last;
+    const devices = await this.#components.local();
+    const held = devices.listed().find(({ id }) => id === change.id);
+    if (held === undefined) return last;
+    await devices.editor.inherit(held, protection);
+    const unchanged = fingerprintOf(held, "wiring");
+    const noted = { before: unchanged, after: unchanged, ...last, inherited };
+    await noteResult(JSON.stringify(noted));
+    return noted;
   }
 
   /** @param last the result of the change that this node has applied before */
@@ -150,7 +179,7 @@ export class Follower {
     const isDeleted = () => this.#own().some((each) => each.id === id && each.text === null);
     if (part === "labels" && held()?.id !== id && !isDeleted())
       throw new MeshError("NOT_FOUND", "It does not have the device");
-    const move = share.move && hash("sha256", share.move);
+    const move = digestOfMove(share) ?? last?.move;
     // An edit repeats the move if its author has not seen the device arrive.
     const change = held()?.id === id && move === last?.move ? { ...share, move: undefined } : share;
     const before = fingerprintOf(held(), part);
@@ -217,7 +246,7 @@ export class Follower {
       return rules?.catchUp();
     }
     const wanted = outcomeOf(change, held);
-    const isKept = held?.id === wanted?.id && !isReturn(change);
+    const isKept = held?.id === wanted?.id;
     if (held !== undefined && !isKept) {
       demand(requester, { verb: "delete", resource: "devices", name });
       // The effects were checked when it was signed. Rights for this name alone have ended since.
@@ -226,33 +255,30 @@ export class Follower {
     if (wanted === undefined) return;
     // A thermostat switches its output on, so the blocks that were saved with it come first.
     if (wanted.settings.kind === "thermostat") await rules?.catchUp();
-    if (!isKept) return this.#create(change, wanted, editor, requester);
-    if (name !== change.name) demand(requester, { verb: "update", resource: "devices", name });
-    await editor.update({ ...wanted.settings, name, replace: true }, { by, requester });
-  }
-
-  async #create(
-    change: Change,
-    { id, settings }: Version,
-    editor: Editor,
-    requester: Requester,
-  ): Promise<void> {
-    const { name } = change;
     const { belongings = {}, formerSettings, from } = moveOf(change) ?? {};
     const { arrival, original, values } =
-      formerSettings?.startCount === settings.startCount ? belongings : withoutTotal(belongings);
-    demand(requester, { verb: "create", resource: "devices" });
-    await editor.create(name, settings, {
-      by: requester.userName,
-      requester,
-      arrival: { ...arrival, id },
-      movedFrom: from,
-      formerSettings,
-      original,
-      values: requester.refusal(operating(name)) === undefined ? values : undefined,
-    });
-    if (from !== undefined && settings.source === "api") await this.#components.inheritReportUrl(id, from);
+      formerSettings?.startCount === wanted.settings.startCount ? belongings : withoutTotal(belongings);
+    const carried = {
+      arrival: { ...arrival, id: wanted.id },
+      values: requester.refusal(operating(change.name)) === undefined ? values : undefined,
+    };
+    if (isKept) {
+      if (name !== change.name) demand(requester, { verb: "update", resource: "devices", name });
+      await editor.update({ ...wanted.settings, name, replace: true }, { by, requester });
+      if (!isReturn(change)) return;
+      await editor.rejoin(name, carried);
+    } else {
+      demand(requester, { verb: "create", resource: "devices" });
+      const creation = { ...carried, by, requester, movedFrom: from, formerSettings, original };
+      await editor.create(change.name, wanted.settings, creation);
+    }
+    if (from !== undefined && wanted.settings.source === "api")
+      await this.#components.inheritReportUrl(wanted.id, from);
   }
+}
+
+function digestOfMove({ move }: Change): string | undefined {
+  return move && hash("sha256", move);
 }
 
 function resultIn(applied: Applied | undefined): Result | undefined {

@@ -1,6 +1,6 @@
 // What each node has to do for the changes in the store, and how far it has come.
 import type { NodeStatus } from "@pi-controller/feature/node-status";
-import type { Due, OnNodes, Wanted } from "@pi-controller/feature/resources";
+import type { OnNodes, Wanted } from "@pi-controller/feature/resources";
 import { formerStatusOf } from "../migrations/changes.ts";
 import type { DevicesContext } from "../ports.ts";
 import { type Change, type Departure, keyOnNode } from "./resource.ts";
@@ -51,11 +51,6 @@ export class NodeChanges {
   statusOf(change: NodeChange): NodeStatus {
     const status = this.#onNodes.statusAt(change.node, change.wanted);
     return status.state === "pending" && change.isFormer ? formerStatusOf(this.#components, change) : status;
-  }
-
-  /** Whether the change that this node has applied last is in conflict with the one that is due. */
-  hasLost({ applied, edit }: Due<Change>): boolean {
-    return this.#onNodes.store.log.headsOf(edit).some(({ digest }) => digest === applied?.digest);
   }
 
   /** Whether it is a move whose new node was up and still is, and has not answered yet. */

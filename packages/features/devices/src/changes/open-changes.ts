@@ -51,10 +51,11 @@ export function renameAmong({ parts }: OpenChanges): Change | undefined {
 /** The move of a device that has not reached its new node, and the device as it would be there. */
 export function moveAmong({
   node,
-  parts: [{ change }],
+  parts: [{ change, status }],
   published,
 }: OpenChanges): (PendingMove & { readonly device: CatalogEntry }) | undefined {
-  const isStale = isReturn(change) && replaces(change, published);
+  // A node that has refused a return still runs its copy, which has taken over the trip.
+  const isStale = isReturn(change) && status.state === "pending" && replaces(change, published);
   const move = published?.id === change.id && !isStale ? undefined : moveOf(change);
   const record = move && recordAfter(change, undefined);
   return move && record && { ...move, device: { node, record, info: infoOf(record, node) } };
@@ -88,7 +89,7 @@ function recordAfter(change: Change, before: DeviceRecord | undefined): DeviceRe
   const after = outcomeOf(change, before);
   const plan = change.part === "wiring" ? change.plan : undefined;
   if (after === undefined) return undefined;
-  if (before?.id === after.id && !isReturn(change)) return { ...before, ...plan, ...after };
+  if (before?.id === after.id) return { ...before, ...plan, ...after };
   const { tripsByDefault, topicName } = moveOf(change)?.belongings.original ?? { tripsByDefault: true };
   const inherited = {
     ...(isOutput(after.settings.kind) && tripsByDefault && { tripsByDefault }),
@@ -104,7 +105,7 @@ export function pendingOf(open: OpenChanges): PendingChange {
     parts.find((each) => each.status.state === "failed") ??
     parts.find((each) => each.change.text === null) ??
     parts[0];
-  const action = change.part === "name" ? "rename" : actionOf(change);
+  const action = change.part === "name" ? "rename" : isReturn(change) ? "update" : actionOf(change);
   return {
     change: moveAmong(open) === undefined ? action : "move-in",
     since: change.wanted.edit.changedAt,

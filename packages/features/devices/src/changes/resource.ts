@@ -13,7 +13,7 @@ const placeSchema = z.object({
   id: ulidSchema,
   /** The fingerprints of the versions that it may replace on that node. The first is what the node had published. */
   replaces: z.array(z.string().max(16)).min(1).max(MAX_REPLACED),
-  /** For a deletion: the fingerprint of the labels that its author saw on the node. A move takes only those along. */
+  /** For a deletion or a move: the fingerprint of the labels that its author saw on the node. A move takes only those along. */
   labelsSeen: z.string().max(16).optional(),
 });
 

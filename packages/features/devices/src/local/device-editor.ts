@@ -10,10 +10,16 @@ import type { DeviceEdit, PlacedDevice } from "../effects.ts";
 import { checkOffPull, pullRefusalOf, pullsOf } from "../kinds/boot-check.ts";
 import type { DevicePlan } from "../kinds/kind.ts";
 import type { OwnedDevice } from "../owner-procedures.ts";
-import type { Arrival, DeviceRecord, FormerPlace, Original, RuntimeValues } from "../records.ts";
+import type {
+  Arrival,
+  DeviceRecord,
+  FormerPlace,
+  Original,
+  RuntimeValues,
+  StoredProtection,
+} from "../records.ts";
 import { updatedSettings } from "../settings-update.ts";
 import { type AdmittedDevice, catalogWith, type Listing, recordsOf, recordsWith } from "./admitted.ts";
-import { stateWithTotal } from "./carried-total.ts";
 import { checkDeadline } from "./check-deadline.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { checkNewDevice, freeTopicName } from "./check-new-device.ts";
@@ -23,8 +29,8 @@ import type { EditorComponents, RunningDevices } from "./editor-components.ts";
 import { loadCodeFor } from "./lazy-code.ts";
 import { checkWiring, planDevice } from "./plan.ts";
 import { isMinor, type Reconfiguration, reconfigure, restartWith } from "./reconfigure.ts";
-import { hasRuntimeValues } from "./runtime-values.ts";
 import { inputUnitsOf, unitChanges } from "./sources/input-units.ts";
+import { startArrived } from "./start-arrived.ts";
 
 /** How long a new thermostat waits for a sensor that has only just been added on another node. */
 const SENSOR_VISIBLE_WITHIN_MS = 2_000;
@@ -84,6 +90,26 @@ export class DeviceEditor {
       this.#admitEdit(update, change, recordsOf(earlier)),
     );
     return this.#running.owned(await updated);
+  }
+
+  /** Adds the protection that a device has got on another node. It ends no trip. */
+  inherit(record: DeviceRecord, protection: StoredProtection): Promise<void> {
+    this.#components.protections.inherit(record, protection);
+    return this.#components.saved.flush();
+  }
+
+  /** Like `create`, for a device that comes back while this node still has it. It keeps its trip. */
+  rejoin(name: string, { arrival, values }: Pick<Creation, "arrival" | "values">): Promise<void> {
+    return this.#changes.run(async () => {
+      const [held, device] = this.#running.require(name);
+      const record = { ...held, ...(arrival?.formerPlaces && { formerPlaces: arrival.formerPlaces }) };
+      await this.#replace(record);
+      await device.stop();
+      // The step to the carried total is no consumption.
+      if (arrival?.total !== undefined) device.forgetState();
+      await startArrived(this.#components, record, { ...arrival, values }, () => device);
+      await this.#components.publisher.publish();
+    });
   }
 
   /** Reserves nothing. @throws MeshError if saving the device would fail for its wiring */
@@ -346,7 +372,7 @@ export class DeviceEditor {
       throw error;
     }
     const start = async (): Promise<DeviceRecord> => {
-      await this.#startNew(record, values, arrival);
+      await startArrived(this.#components, record, { ...arrival, values }, () => this.#running.add(record));
       this.#components.deviceEvents.configured("created", record, by);
       return record;
     };
@@ -400,24 +426,6 @@ export class DeviceEditor {
       devices: () => [...devices.list(), ...catalog.nodeDevices().values()],
       formerUnits,
     });
-  }
-
-  async #startNew(
-    record: DeviceRecord,
-    values: RuntimeValues | undefined,
-    { isSetByRule = false, total }: Partial<Arrival> = {},
-  ): Promise<void> {
-    const { saved } = this.#components;
-    const isSwitch = record.settings.virtual === true;
-    const isKept = values !== undefined && !isSwitch && hasRuntimeValues(record);
-    if (isKept) saved.set(record.id, { runtime: values });
-    if (total !== undefined) saved.set(record.id, stateWithTotal(this.#components, record, total));
-    const device = this.#running.add(record);
-    await device.start(isSetByRule ? "forced-off" : "off");
-    if (isKept || total !== undefined) await saved.saveNow();
-    const isLockedOut = this.#components.protections.find(record.name)?.lockout !== undefined;
-    if (isSwitch && !isLockedOut && values?.value === 1 && values.until === undefined)
-      await device.operate({ value: "on" }, { type: "restart" });
   }
 
   async #listAsMissing(missing: readonly DeviceRecord[]): Promise<void> {

@@ -2,6 +2,7 @@
 import {
   cancelDeviceChange,
   createDevice,
+  deleteDevice,
   getDevice,
   resetDevice,
   setDevice,
@@ -267,6 +268,35 @@ it("an edit of a copy that a move has left behind does not delete the device on 
   await home.call(updateDevice, { name: "pump", node: nodeIdOf(1), gpio: 23 });
   await home.run(GONE_MS);
   expect(await placesOf(home)).toContain(nodeIdOf(2));
+});
+
+it("refuses to keep a copy that a move has left behind, which would delete the device on its new node", async () => {
+  const home = await homeWithPump();
+  const bringBack = await cutOff(home, 1);
+  await move(home, "pump", 2);
+  await home.call(updateDevice, { name: "pump", gpio: 22 }, { at: 1 });
+  await bringBack();
+  await expect(discardConflict(home)).rejects.toThrow("Delete its copy on");
+  await home.call(deleteDevice, { name: "pump", node: nodeIdOf(1) });
+  await home.run(GONE_MS);
+  expect([await placesOf(home), await home.feature().conflicts?.()]).toEqual([[nodeIdOf(2)], []]);
+});
+
+it("a return brings its trip to a node whose first arrival its author has not seen", async () => {
+  const home = await Home.start(3);
+  await home.add("pump", PUMP, 0);
+  const bringBack = await switchOff(home, 1);
+  await home.call(updateDevice, { name: "pump", node: nodeIdOf(1), ...PENDING });
+  await home.run(1_000);
+  home.mesh.hub.partition([[nodeIdOf(0)], [nodeIdOf(1), nodeIdOf(2)]]);
+  await bringBack();
+  await move(home, "pump", 0);
+  await home.set("pump", "on");
+  await home.run(UNTIL_TRIPPED_MS);
+  await home.call(setDevice, { name: "pump", value: "off" }, { at: 1 });
+  await moveBack(home);
+  await heal(home);
+  expect((await home.state("pump")).protection?.trip?.cause).toBe("time-limit");
 });
 
 it("a move that has lost leaves no copy, even if the winning one was edited since", async () => {

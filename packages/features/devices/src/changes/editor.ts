@@ -253,6 +253,19 @@ export class ChangeEditor {
     return { ...draft, replaces: this.#replacedBy(earlier, fingerprintOfName({ id, name: formerName })) };
   }
 
+  /** Keeping or editing a copy that a move has left behind would make the device's new node let go, and drop its trip. */
+  #requireNotMovedAway(draft: Change): void {
+    const { catalog, changes, membership, names } = this.#components;
+    const placed = changes.onNodes.wanted(keyOf(draft))?.spec;
+    const staysHere = draft.part === "wiring" && draft.text !== null && draft.move === undefined;
+    if (!staysHere || placed === undefined || placed.node === draft.node) return;
+    if (catalog.publishedAt(placed)?.id !== draft.id) return;
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `${names.nameOf(draft.name)} has moved to ${membership.nameOf(placed.node)}. Delete its copy on ${membership.nameOf(draft.node)}, and then move it back if you want it there`,
+    );
+  }
+
   /** What other nodes have yet to do for the change that this one replaces in the store. */
   #openElsewhere(draft: Change): NodeChange[] {
     const { changes, membership } = this.#components;
@@ -288,6 +301,7 @@ export class ChangeEditor {
     call: CallContext,
     beforeStoring?: () => Promise<void>,
   ): Promise<void> {
+    for (const draft of drafts) this.#requireNotMovedAway(draft);
     const changes = drafts.map((draft) => this.#withDepartures(draft, draft.departures ?? []));
     if (beforeStoring !== undefined) {
       await requireSigner(call);

@@ -154,10 +154,10 @@ export class Follower {
     last: Result | undefined,
     noteResult: Attempt<Change>["noteResult"],
   ): Promise<Result | undefined> {
-    const protection = moveOf(change)?.belongings.original?.protection;
+    const { belongings, from } = moveOf(change) ?? {};
+    const protection = from === change.node ? undefined : belongings?.original?.protection;
     const inherited = digestOfMove(change);
-    if (protection === undefined || !isReturn(change) || [last?.inherited, last?.move].includes(inherited))
-      return last;
+    if (protection === undefined || [last?.inherited, last?.move].includes(inherited)) return last;
     const devices = await this.#components.local();
     const held = devices.listed().find(({ id }) => id === change.id);
     if (held === undefined) return last;

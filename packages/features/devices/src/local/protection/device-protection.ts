@@ -107,8 +107,8 @@ export class DeviceProtection {
     const since = timestamp(this.#components.now());
     const trip = this.#trip;
     this.#saveTrip(
-      trip === undefined
-        ? { cause: "lost-rule", text, since, awaits: [...rules] }
+      trip === undefined || trip.awaits !== undefined
+        ? { cause: "lost-rule", text, since, awaits: [...new Set([...(trip?.awaits ?? []), ...rules])] }
         : { ...trip, thenAwaits: [...rules] },
     );
     this.#update();

@@ -120,4 +120,12 @@ describe.skipIf(skipWithout(capabilities.browser))("a family member's page with 
     await page.getByRole("switch", { name: "Zisternenpumpe", checked: false }).click({ timeout: 15_000 });
     await tile("Zisternenpumpe").getByText("On", { exact: true }).waitFor();
   });
+
+  it("stays on the page of a device that is renamed", async () => {
+    await tile("Haustür").click();
+    await page.getByRole("heading", { name: "Haustür" }).waitFor();
+    await send("POST", "devices/door/rename", { newName: "front-door" });
+    await page.waitForURL("**/devices/front-door");
+    await page.getByRole("heading", { name: "Haustür" }).waitFor();
+  });
 });

@@ -1,20 +1,20 @@
 import { titleOf } from "@pi-controller/device-model";
 import { getDevice } from "@pi-controller/devices/contract";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { Button } from "../../components/button.tsx";
 import { PageHelp } from "../../components/page-help.tsx";
 import { BackLink } from "../../components/pages.tsx";
 import { useMay } from "../../context.ts";
 import { WithLatest } from "../../forms/revision.tsx";
 import { HistoryChart } from "../../history/history-chart.tsx";
-import { navigate } from "../../route/location.ts";
+import { navigate, redirect } from "../../route/location.ts";
 import { Alarms } from "../../rules/alarms.tsx";
 import { DeviceRules } from "../../rules/device-rules.tsx";
 import { useDisplayNames, useNameOf } from "../../session/session-context.ts";
 import { DeviceDialog } from "../edit/device-dialog.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { WithDevices } from "../live/with-devices.tsx";
-import { DEVICES_PATH } from "../paths.ts";
+import { DEVICES_PATH, devicePath } from "../paths.ts";
 import { kindNames } from "../texts.ts";
 import { useFavourites } from "../tiles/favourites.ts";
 import { isWired } from "../wiring/connection.ts";
@@ -32,6 +32,13 @@ import { SettingsPanel, WiringPanel } from "./setup-panels.tsx";
 import { StatePanel } from "./state-panel.tsx";
 import "./page.css";
 
+/** What a rename keeps of each device that this tab has shown, by the name that it had. A change of rights starts the page over. */
+const shown = new Map<string, string>();
+
+function identityOf({ name, topicName = name }: ListedDevice): string {
+  return topicName;
+}
+
 export function DevicePage({ name }: { readonly name: string }) {
   // Its dialog has to outlast the old name.
   const [renamed, setRenamed] = useState<ListedDevice | null>(null);
@@ -42,11 +49,9 @@ export function DevicePage({ name }: { readonly name: string }) {
       <WithDevices>
         {(devices) => {
           const device = devices.find((each) => each.name === name);
-          return device === undefined ? (
-            <NotFound name={name} />
-          ) : (
-            <DeviceDetails device={named(device)} onRename={() => setRenamed(device)} />
-          );
+          if (device === undefined) return <NotFound name={name} devices={devices} />;
+          shown.set(name, identityOf(device));
+          return <DeviceDetails device={named(device)} onRename={() => setRenamed(device)} />;
         }}
       </WithDevices>
       {renamed !== null && <RenameDialog device={renamed} onClose={() => setRenamed(null)} />}
@@ -54,7 +59,13 @@ export function DevicePage({ name }: { readonly name: string }) {
   );
 }
 
-function NotFound({ name }: { readonly name: string }) {
+/** Follows a device that was renamed while its page was open. */
+function NotFound({ devices, name }: { readonly devices: readonly ListedDevice[]; readonly name: string }) {
+  const newName = devices.find((each) => identityOf(each) === shown.get(name))?.name;
+  useLayoutEffect(() => {
+    if (newName !== undefined) redirect(devicePath(newName));
+  }, [newName]);
+  if (newName !== undefined) return null;
   return (
     <section class="empty">
       <h1>Device not found</h1>

@@ -426,6 +426,18 @@ describe("a pending move", () => {
     expect((await home.call(getDevice, { name: "pump" })).node).toBe(nodeIdOf(node));
   });
 
+  it("is the cause of what the old node says about the block that it keeps", async () => {
+    const home = await homeWithBlockedPump(1);
+    await switchOff(home, 2);
+    await moveLater(home);
+    await home.run(2_000);
+    const problems = await home.problems(1);
+    const { causes = [] } = problems.find(({ title }) => title.includes("is not working")) ?? {};
+    expect(problems.filter(({ key }) => causes.includes(key))).toMatchObject([
+      { title: "The rule dry-run has a pending change" },
+    ]);
+  });
+
   it("is refused for the input of a block that would end without it", async () => {
     const home = await homeWithBlockedPump(1);
     await home.add("float", { kind: "contact", gpio: 5 });

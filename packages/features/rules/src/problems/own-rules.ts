@@ -101,7 +101,14 @@ export class OwnRuleProblems {
         ...common,
         remedy: "Set those devices yourself, or save the rule again.",
       };
-    const causes = [...outputsOf(spec).flatMap((output) => this.#causesAt(output)), "devices", "clock"];
+    // A block stays on its old node until it has reached the new one, although its output has gone.
+    const waitingChange = `rule change ${spec.name}`;
+    const causes = [
+      ...outputsOf(spec).flatMap((output) => this.#causesAt(output)),
+      "devices",
+      "clock",
+      waitingChange,
+    ];
     return { ...about(spec, "is not working"), ...common, remedy, causes };
   }
 

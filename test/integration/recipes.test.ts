@@ -226,12 +226,11 @@ describe.skipIf(skipWithout(capabilities.alertReceivers))("the tutorial and the 
     await expect
       .poll(async () => (await devices()).find(({ name }) => name === "heating")?.state.values["target"])
       .toBe(12);
-    // No float is wired here, which the recipe treats like a broken wire. The rule that runs the pump reports its trip.
-    const tripped = "pump needs a reset: it was tripped by rule overflow while overflow-float is open";
+    // No float is wired here, which the recipe treats like a broken wire. A block that has tripped its output is no problem.
+    const rules = async () => (await clientOf(piA).call(listRules, {})).items;
     await expect
-      .poll(async () =>
-        (await clientOf(piA).call(listRules, {})).items.flatMap(({ problem }) => problem ?? []),
-      )
-      .toEqual([tripped]);
+      .poll(async () => (await rules()).find(({ name }) => name === "overflow")?.activity)
+      .toBe("Tripped: pump stays off until it is reset");
+    await expect.poll(async () => (await rules()).flatMap(({ problem }) => problem ?? [])).toEqual([]);
   });
 });

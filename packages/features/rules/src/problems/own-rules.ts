@@ -101,14 +101,11 @@ export class OwnRuleProblems {
         ...common,
         remedy: "Set those devices yourself, or save the rule again.",
       };
+    const causes = [...outputsOf(spec).flatMap((output) => this.#causesAt(output)), "devices", "clock"];
     // A block stays on its old node until it has reached the new one, although its output has gone.
-    const waitingChange = `rule change ${spec.name}`;
-    const causes = [
-      ...outputsOf(spec).flatMap((output) => this.#causesAt(output)),
-      "devices",
-      "clock",
-      waitingChange,
-    ];
+    const { devices, nodes } = this.#components;
+    if (outputsOf(spec).some((output) => devices.get(output)?.node !== nodes.self))
+      causes.push(`rule change ${spec.name}`);
     return { ...about(spec, "is not working"), ...common, remedy, causes };
   }
 

@@ -106,10 +106,11 @@ export class DeviceProtection {
     const text = `tripped because it was restored or moved without the rule ${missing}, which protected it`;
     const since = timestamp(this.#components.now());
     const trip = this.#trip;
+    const awaits = [...new Set([...(trip?.awaits ?? trip?.thenAwaits ?? []), ...rules])];
     this.#saveTrip(
       trip === undefined || trip.awaits !== undefined
-        ? { cause: "lost-rule", text, since, awaits: [...new Set([...(trip?.awaits ?? []), ...rules])] }
-        : { ...trip, thenAwaits: [...rules] },
+        ? { cause: "lost-rule", text, since, awaits }
+        : { ...trip, thenAwaits: awaits },
     );
     this.#update();
   }

@@ -14,9 +14,9 @@ import {
   runsAnywhere,
   type SignedJob,
 } from "../model/definition.ts";
-import { timeUntilDue } from "../model/due-work.ts";
+import { isEarlierSlot, timeUntilDue } from "../model/due-work.ts";
 import { mismatches } from "../model/placement.ts";
-import { type Progress, parseNote, unfinishedAttempt } from "../model/progress.ts";
+import { type LatestAttempt, type Progress, parseNote, unfinishedAttempt } from "../model/progress.ts";
 import { runIdOf, shortened } from "../model/runs.ts";
 import type { Lease, LocksPort, SchedulerContext } from "../ports.ts";
 import type { StandingJobs } from "../standing/standing-jobs.ts";
@@ -202,7 +202,7 @@ export class Executor {
     }
     for (const progress of [note, ...statuses.map((status) => status.progress)]) journal.learn(job, progress);
     const abandoned = unfinishedAttempt(store.progress(job.id));
-    if (abandoned !== undefined) journal.abandon(job, abandoned);
+    if (abandoned !== undefined && !isBeingStopped(job, abandoned, statuses)) journal.abandon(job, abandoned);
     store.setLease(job.id, lease);
     this.#hold(job, lease, false);
     this.#loops.ensure(job.id);
@@ -257,4 +257,10 @@ export class Executor {
     store.setDuty(id, "execution", false);
     if (job?.state === "deleted") retention.pruneNow();
   }
+}
+
+/** Before an edit, the job may have named its nodes. No lock then makes the next node wait until their runs have stopped. */
+function isBeingStopped(job: AcceptedJob, attempt: LatestAttempt, statuses: readonly Status[]): boolean {
+  const id = runIdOf(job.id, attempt, attempt.node);
+  return isEarlierSlot(job, attempt.slot) && statuses.some(({ runs }) => runs.some((run) => run.id === id));
 }

@@ -288,6 +288,9 @@ export class Task {
       ended = endRun(this.#run, { ...ending, state: "lost", reason }, now());
       [next, progress] = [undefined, undefined];
     }
+    // Otherwise the next node would take the run for lost. This need not wait for the note, which gets it with the lock's release.
+    if (this.job.spec.service && next === undefined && ended.state !== "lost")
+      progress = this.#progressAt("stopped", ended, ending);
     const outputBytes = startedAt === null ? 0 : (await runner.storedBytes(id)) + RUN_OVERHEAD_BYTES;
     journal.record(this.job, {
       runs: next ? [ended, next] : [ended],

@@ -196,6 +196,11 @@ export class JobStore {
     if (run?.trigger !== undefined) this.#notify(run.trigger.schedule);
   }
 
+  /** Only for the copy of another node's run, which has no output here. */
+  forgetRun(id: string): void {
+    this.#sql.run("DELETE FROM runs WHERE id = ?", id);
+  }
+
   run(id: string): RunRecord | undefined {
     return this.#runs("SELECT record FROM runs WHERE id = ?", id)[0];
   }

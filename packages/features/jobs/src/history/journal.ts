@@ -7,7 +7,7 @@ import type { manifest } from "../manifest.ts";
 import type { Members } from "../members.ts";
 import type { InputOf } from "../messages.ts";
 import { type AcceptedJob, isStanding, isTargetedSchedule, runsAnywhere } from "../model/definition.ts";
-import { credibleProgress, isFromTheFuture } from "../model/due-work.ts";
+import { credibleProgress, isEarlierSlot, isFromTheFuture } from "../model/due-work.ts";
 import { type Attempt, type LatestAttempt, mergeProgress, type Progress } from "../model/progress.ts";
 import { type Ending, endRun, isAsRecent, newRun, type RunRecord, runIdOf } from "../model/runs.ts";
 import { finalRuns, witnessesOf } from "../model/witnesses.ts";
@@ -116,13 +116,17 @@ export class Journal {
     if (!isDeepStrictEqual(progress, known)) store.update(job.id, { progress });
     const { latest } = progress;
     if (latest === undefined) return;
-    for (const run of store.openRuns(job.id)) {
+    for (const run of store.openRuns(job.id).filter(({ node }) => node !== nodes.self)) {
       const isBehind = run.slot < latest.slot || (run.slot === latest.slot && run.attempt <= latest.attempt);
-      if (run.node !== nodes.self && run.node !== latest.node && isBehind) this.presume(job, run, NODE_LOST);
+      // An edit has ended it, and this node has missed how. Its own node knows, or else the one that has taken over.
+      if (job.spec.service && run.slot < latest.slot) store.forgetRun(run.id);
+      else if (run.node !== latest.node && isBehind) this.presume(job, run, NODE_LOST);
     }
     // Its node may have gone down between writing the note and reporting.
     if (latest.outcome === undefined || latest.node === nodes.self) return;
     const run = this.#runOf(job, latest);
+    // The note outlasts a deletion of the job, and must not bring its last run back.
+    if (isEarlierSlot(job, run.slot) && store.run(run.id) === undefined) return;
     const reason = latest.outcome.state === "lost" ? NODE_LOST.reason : null;
     const ending = { ...latest.outcome, reason };
     if (run.state !== ending.state && isAsRecent(endRun(run, ending, now()), run))

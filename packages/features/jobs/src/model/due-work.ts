@@ -3,7 +3,13 @@ import { type JobSpec, jobKindOf, type Schedule } from "../contract/spec.ts";
 import { lastTime, nextTime, timesBetween } from "./cron.ts";
 import { hasExpired, hasMissedStart, type JobDefinition } from "./definition.ts";
 import { OVERLAPPED } from "./overlap.ts";
-import { type Attempt, type LatestAttempt, type Progress, unfinishedAttempt } from "./progress.ts";
+import {
+  type Attempt,
+  isUnfinished,
+  type LatestAttempt,
+  type Progress,
+  unfinishedAttempt,
+} from "./progress.ts";
 
 /** How long a run may wait to start, unless its job says otherwise. */
 export const DEFAULT_START_WITHIN_MS = 86_400_000;
@@ -103,11 +109,16 @@ export function credibleProgress(job: Job, known: Progress, heard: Progress, now
   return isSettled || !isSlotOf(job, latest.slot, nowMs) ? rest : heard;
 }
 
-/** Slots of a standing job's earlier revisions count too. They are never resumed. */
-function isSlotOf({ revision, spec, submittedAtMs }: Job, slot: number, nowMs: number): boolean {
-  if (spec.service) return slot <= revision;
+/** Whether a slot is from before the last edit of a schedule or service. Such a slot is never resumed. */
+export function isEarlierSlot({ revision, spec, submittedAtMs }: Job, slot: number): boolean {
+  return spec.service ? slot < revision : spec.schedule !== undefined && slot <= submittedAtMs;
+}
+
+function isSlotOf(job: Job, slot: number, nowMs: number): boolean {
+  const { revision, spec } = job;
+  if (isEarlierSlot(job, slot)) return true;
+  if (spec.service) return slot === revision;
   if (spec.schedule === undefined) return slot === 0;
-  if (slot <= submittedAtMs) return true;
   return slot <= nowMs + CLOCK_SKEW_MS && nextTime(spec.schedule, slot - 1_000) === slot;
 }
 
@@ -125,7 +136,7 @@ function firstAttempt(slot: number): Attempt {
 function mayResume(job: Job, latest: LatestAttempt, nowMs: number): boolean {
   const { schedule, service } = job.spec;
   if (service) return true;
-  if (latest.phase === "done" || isLastAttempt(job.spec, latest)) return false;
+  if (!isUnfinished(latest) || isLastAttempt(job.spec, latest)) return false;
   if (schedule === undefined) return !hasExpired(job, nowMs);
   return latest.slot > job.submittedAtMs && nowMs - latest.slot <= moveWithinMs(job.spec);
 }

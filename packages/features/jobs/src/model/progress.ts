@@ -17,11 +17,13 @@ export const attemptShape = {
 export const runKeySchema = z.object({ slot: attemptShape.slot, attempt: attemptShape.attempt });
 export type RunKey = z.infer<typeof runKeySchema>;
 
+const PHASES = ["pending", "started", "stopped", "done"] as const;
+
 const latestSchema = z.object({
   ...attemptShape,
   node: nodeIdSchema,
-  /** `done`: the slot needs no further attempt. */
-  phase: z.enum(["pending", "started", "done"]),
+  /** `stopped`: a service's run was ended on purpose, and another may follow. `done`: the slot needs no further attempt. */
+  phase: z.enum(PHASES),
   outcome: z
     .object({ state: runStateSchema.exclude(["waiting", "running"]), exitCode: z.int().nullable() })
     .optional(),
@@ -52,7 +54,11 @@ export function mergeProgress(one: Progress, other: Progress): Progress {
 
 /** The attempt that is under way, or that its node has left unfinished. */
 export function unfinishedAttempt({ latest }: Progress): LatestAttempt | undefined {
-  return latest?.phase === "done" ? undefined : latest;
+  return latest !== undefined && isUnfinished(latest) ? latest : undefined;
+}
+
+export function isUnfinished({ phase }: LatestAttempt): boolean {
+  return phase === "pending" || phase === "started";
 }
 
 /** Closes an unfinished attempt for good. Its real result still outranks this, should it turn up. */
@@ -80,5 +86,5 @@ function isLater(one: LatestAttempt | undefined, other: LatestAttempt | undefine
 /** A result outranks any attempt at the same slot, and a real one outranks giving up. */
 function rankOf({ attempt, outcome, phase, slot }: LatestAttempt): number[] {
   const finality = phase !== "done" ? 0 : outcome?.state === "lost" ? 1 : 2;
-  return [slot, finality, attempt, Number(phase === "started")];
+  return [slot, finality, attempt, PHASES.indexOf(phase)];
 }

@@ -41,7 +41,12 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     parts: () => features().flatMap(({ backupParts = [] }) => backupParts),
     signedRecords: () => features().flatMap(({ signedRecords = [] }) => signedRecords),
   });
-  const jobs = createJobs(member, context, { clusters, locks, pins });
+  const jobs = createJobs(member, context, {
+    clusters,
+    locks,
+    pins,
+    templateGrants: (claim) => home.templates.grantedDigest(claim),
+  });
   const { apps, deployments, images } = createApps(member, context, {
     backups: backups.storage,
     clusters,

@@ -127,7 +127,7 @@ it("exports the template instead of its instances, and prunes none of them", () 
 
 it.each([
   [{ devices: [{ name: "led", kind: "switch" }] }, "devices[0].gpio"],
-  [{ devices: [{ name: "plug", kind: "switch", mqtt: { zigbee2mqtt: "plug" } }] }, "devices[0].mqtt"],
+  [{ devices: [{ name: "plug", kind: "switch", mqtt: { tasmota: "plug" } }] }, "devices[0].mqtt.tasmota"],
   [{ rules: [{ name: "r", while: { device: "pi-b-wish", is: "on" }, block: ["pi-b-led"] }] }, "rules[0]"],
   [{ labels: {} }, "labels"],
 ])("refuses %j, and names the field", async (entries, field) => {
@@ -137,6 +137,23 @@ it.each([
     code: "INVALID_ARGUMENT",
     details: { fields: [{ field }] },
   });
+});
+
+it("refuses an operator a device on MQTT and a rule that runs a job, as outside a template", async () => {
+  const { password } = teacher.access;
+  await send("POST", "users", { name: "olga", roles: ["operator"], newPassword: password, password });
+  const asOperator = sendWith(teacher, await logIn(teacher, { userName: "olga", password }));
+  const save = (entries: object) =>
+    asOperator("PUT", "node-templates/wrong", { labels: { room: "lab" }, ...entries });
+  const plug = { name: "plug", kind: "switch", mqtt: { tasmota: "{node}_plug" } };
+  await expect(save({ devices: [plug] })).rejects.toThrow(/403.*the MQTT broker/);
+  const bell = { name: "bell", kind: "switch", virtual: true };
+  const ring = {
+    name: "ring",
+    when: { type: "change", device: "bell" },
+    actions: [{ type: "job", job: "x" }],
+  };
+  await expect(save({ devices: [bell], rules: [ring] })).rejects.toThrow(/403.*job-execution/);
 });
 
 it("reaches a Pi that joins with the label, whose rules use its own devices", async () => {

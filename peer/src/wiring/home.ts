@@ -137,6 +137,7 @@ export function createHomeFeatures(member: Member, context: ContextFactory, port
     lastRanAtMs: member.trust.clock.lastRanAtMs,
     isLeaving: devices.isLeaving,
     prepareTemplates: () => templates.prepare(),
+    grantOfTemplate: (name: string) => templates.grantOf(name),
     stopsChecked: () => pins.owner(),
     endGrants: endGrantsOf,
   };

@@ -7,7 +7,7 @@ import type { Clusters } from "@pi-controller/clusters";
 import { type DeploymentsFeature, deploymentsFeature } from "@pi-controller/deployments";
 import type { Feature } from "@pi-controller/feature";
 import { imagesFeature } from "@pi-controller/images";
-import { jobsFeature } from "@pi-controller/jobs";
+import { type JobsPorts, jobsFeature } from "@pi-controller/jobs";
 import type { PersistentVolumeClaim } from "@pi-controller/kube/objects";
 import type { locksFeature } from "@pi-controller/locks";
 import type { PinsFeature } from "@pi-controller/pins";
@@ -22,16 +22,19 @@ export function createJobs(
     clusters,
     locks,
     pins,
+    templateGrants,
   }: {
     readonly clusters: Clusters;
     readonly locks: ReturnType<typeof locksFeature>;
     readonly pins: PinsFeature;
+    readonly templateGrants: JobsPorts["templateGrants"];
   },
 ): ReturnType<typeof jobsFeature> {
   return jobsFeature(context(manifests.jobs), {
     clusters: clusters.access,
     locks: locks.locks,
     pins: jobPinsPorts(member, pins.local),
+    templateGrants,
     unrestoredNames: (part) => unrestoredNames(member.documents.mesh, part),
     signAsUser: (...args) => member.security.signAsUser(...args),
   });

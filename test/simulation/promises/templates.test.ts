@@ -402,9 +402,53 @@ it("a template's rule sets its thermostat", () =>
     );
   }));
 
-it.each([
-  ["a job", { rules: [{ name: "r", when: whenWished, actions: [{ type: "job", job: "copy" }] }] }],
-  ["a command", { devices: [{ name: "load", kind: "sensor", source: "command", command: "uptime" }] }],
-])("a template refuses %s, and says what to do instead", (_, entries) =>
-  inLab(() => expect(save({ devices: [wish], ...entries })).rejects.toThrow(/signed for one node.*Add/)),
-);
+it("a template refuses a command, and says what to do instead", () =>
+  inLab(async () => {
+    const load = { name: "load", kind: "sensor", source: "command", command: "uptime" };
+    await expect(save({ devices: [load] })).rejects.toThrow(/signed for one node.*Add/);
+  }));
+
+const plug = { name: "plug", kind: "switch", mqtt: { tasmota: "{node}_plug" } };
+
+it("a template gives each node its own output on MQTT, and all of them one input", () =>
+  inLab(async () => {
+    await home.send(`PATCH nodes/${home.first.id}?shallow=true`, { labels });
+    await save({ devices: [plug, { name: "hall", kind: "contact", mqtt: { zigbee2mqtt: "hall" } }] });
+    await expectNodes({ state: "applied" }, { state: "applied" });
+    for (const node of ["pi-a", "pi-b"]) {
+      expect(await home.send(`GET devices/${node}-plug`)).toHaveProperty(
+        "settings.mqtt.tasmota",
+        `${node}_plug`,
+      );
+      expect(await home.send(`GET devices/${node}-hall`)).toHaveProperty("settings.mqtt.zigbee2mqtt", "hall");
+    }
+  }));
+
+const copying = { name: "copy", when: whenWished, actions: [{ type: "job", job: "copy" }] };
+
+it("a template's rule runs a job on another node, also after another save of the template", () =>
+  inLab(async () => {
+    await expect(save({ devices: [wish], rules: [copying] })).rejects.toThrow("rules[0].actions[0].job");
+    const placement = { kind: "nodes", nodes: [home.first.id] };
+    await home.send("POST jobs", {
+      name: "copy",
+      command: ["true"],
+      schedule: { cron: "@yearly" },
+      placement,
+    });
+    const run = { node: home.first.id, state: "succeeded" };
+    for (const [devices, items] of [
+      [[wish], [run]],
+      [
+        [wish, guard],
+        [run, run],
+      ],
+    ]) {
+      await save({ devices, rules: [copying] });
+      await expectNodes({ state: "applied" });
+      for (const value of ["on", "off"]) await home.send("POST devices/pi-b-wish/state", { value });
+      await home.slowly(
+        home.until(async () => expect(await home.send("GET jobs/copy/runs")).toMatchObject({ items })),
+      );
+    }
+  }));

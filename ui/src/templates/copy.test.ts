@@ -37,3 +37,11 @@ it("takes the node's name off a display name", () => {
   const iron = { name: "pi-1-iron", settings: { kind: "switch" as const, displayName: "Iron (pi-1)" } };
   expect(copiesOf("pi-1", [iron], []).devices).toMatchObject([{ displayName: "Iron" }]);
 });
+
+it("puts {node} into a topic where the node's whole name is", () => {
+  const mqtt = { topic: "lab/pi-1/state", commandTopic: "pi-1_set", availabilityTopic: "pi-10/online" };
+  const plug = { name: "pi-1-plug", settings: { kind: "switch" as const, mqtt } };
+  expect(copiesOf("pi-1", [plug], []).devices).toMatchObject([
+    { mqtt: { topic: "lab/{node}/state", commandTopic: "{node}_set", availabilityTopic: "pi-10/online" } },
+  ]);
+});

@@ -1,6 +1,7 @@
 // Turns a node's devices and rules into the entries of a template.
 import type { Renaming } from "@pi-controller/device-model";
 import type { Device } from "@pi-controller/devices/contract";
+import { withoutNodeName } from "@pi-controller/devices/node-topics";
 import { renamedSettings } from "@pi-controller/devices/references";
 import type { RuleSpec } from "@pi-controller/rules/contract";
 import { renameInRule } from "@pi-controller/rules/renaming";
@@ -24,6 +25,7 @@ export function copiesOf(prefix: string, devices: readonly Model[], rules: reado
     devices: devices.map(({ name, settings }) => {
       const entry = { ...settings, name: short(name) };
       if (entry.interlock !== undefined) entry.interlock = short(entry.interlock);
+      if (entry.mqtt !== undefined) entry.mqtt = withoutNodeName(entry.mqtt, prefix);
       for (const renaming of renamings) Object.assign(entry, renamedSettings(entry, renaming));
       return withoutSuffix(entry, prefix);
     }),

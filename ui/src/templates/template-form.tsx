@@ -153,7 +153,7 @@ function useCopying(
       )}
       <SelectField
         label="Node"
-        hint="Set up and try one Pi first. If that Pi has the labels too, begin the names of its devices and rules with its own name, as in pi-1-led."
+        hint="Set up and try one Pi first. If that Pi has the labels too, begin the names of its devices and rules with its own name, as in pi-1-led. The topic of an output on MQTT needs that name too, as in pi-1_plug."
         choices={[
           ["", "Choose a node"],
           ...[...nodes].map(([id, name]) => [id, displayNames.get(id) ?? name] as const),

@@ -15,6 +15,7 @@ import { type RuleRequest, type RuleSpec, ruleWithTimeZone } from "@pi-controlle
 import { matchKey } from "@pi-controller/runtime/yaml";
 import { fieldError, type NodeView } from "@pi-controller/schema";
 import { ENTRY_KINDS, type TemplateSpec } from "@pi-controller/templates/contract";
+import { type JobActionCheck, jobActionCheck } from "./check-job-actions.ts";
 import { locationInMesh } from "./declared.ts";
 import { deletedDevices, type Plan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
@@ -36,6 +37,7 @@ interface Surroundings {
   readonly shared: readonly PlannedDevice[];
   readonly timeZone: string | undefined;
   readonly hasLocation: boolean;
+  readonly checkJobActions: JobActionCheck;
 }
 
 /** A template's devices are on no particular node. */
@@ -56,6 +58,7 @@ export async function checkTemplates(
     .map(({ channels, name, node, settings }) => ({ channels, name, node, settings, resource: "" }));
   const timeZone = plan.timeZone?.after ?? meshTimeZone;
   const hasLocation = (plan.location ?? (await locationInMesh(mesh))) !== undefined;
+  const checkJobActions = jobActionCheck(mesh, problems, plan);
   for (const save of saves) {
     if (!hasUniqueNames(problems, save)) continue;
     const sequences = save.spec.rules
@@ -66,7 +69,12 @@ export async function checkTemplates(
     const own = await checkDevices(components, save, shared);
     // Rules would report every faulty device as missing.
     if (own.length < save.spec.devices.length) continue;
-    await checkRules(components, save, [...sequences, ...own], { shared, timeZone, hasLocation });
+    await checkRules(components, save, [...sequences, ...own], {
+      checkJobActions,
+      shared,
+      timeZone,
+      hasLocation,
+    });
   }
 }
 
@@ -95,7 +103,7 @@ async function checkDevices(
   for (const entry of inOrderOfCreation(entries, (each) => each)) {
     const { name, ...settings } = entry;
     await problems.attempt(placeOf(template, "devices", entries.indexOf(entry)), async () => {
-      checkTemplateDevice(settings, entries);
+      checkTemplateDevice(entry, entries);
       const device = await plannedDevice({ ...settings, name, node }, [...own, ...shared], nodes);
       checkWiring(device, own);
       checkInterlockAmong(settings, own, []);
@@ -109,7 +117,7 @@ async function checkRules(
   { knowing, problems }: Components,
   template: FileItem<TemplateSpec>,
   own: readonly PlannedDevice[],
-  { hasLocation, shared, timeZone }: Surroundings,
+  { checkJobActions, hasLocation, shared, timeZone }: Surroundings,
 ): Promise<void> {
   const infosOf = (devices: readonly PlannedDevice[]) => devices.map((each) => infoOf(each, each.node));
   const ownInfos = infosOf(own);
@@ -125,6 +133,7 @@ async function checkRules(
       checkTemplateRule(spec, ownInfos);
       await checkFormulas(known.devices, spec);
       checkRule(known, spec, earlier);
+      await checkJobActions(place, spec);
       for (const problem of placeProblems(spec, { location: hasLocation, timeZone: timeZone !== undefined }))
         problems.addField(place, problem);
       earlier.push(spec);

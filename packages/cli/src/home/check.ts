@@ -5,16 +5,11 @@ import type { Caller } from "@pi-controller/cli-kit";
 import { type DeviceInfo, devicesInFormula } from "@pi-controller/device-model";
 import { checkInterlockAmong, checkWiring, infoOf, inOrderOfCreation } from "@pi-controller/devices/checks";
 import { listDevices, MAX_DEVICES_PER_NODE, type NewDevice } from "@pi-controller/devices/contract";
-import {
-  jobKindOf,
-  listJobs,
-  MAX_CLUSTER_SCHEDULES,
-  MAX_STANDING_JOBS,
-  planJob,
-} from "@pi-controller/jobs/contract";
+import { jobKindOf, MAX_CLUSTER_SCHEDULES, MAX_STANDING_JOBS, planJob } from "@pi-controller/jobs/contract";
 import { checkFormulas, checkRule, placeProblems } from "@pi-controller/rules/checks";
 import { devicesOf, MAX_RULES_PER_NODE, type RuleSpec } from "@pi-controller/rules/contract";
 import { coreManifest, type Manifest, MeshError, type NodeView } from "@pi-controller/schema";
+import { jobActionCheck } from "./check-job-actions.ts";
 import { checkPins } from "./check-pins.ts";
 import { checkTemplates } from "./check-templates.ts";
 import { checkViews } from "./check-views.ts";
@@ -242,7 +237,7 @@ async function checkRules(
     nodeOf(spec) === "" ? undefined : `rules on ${known.nodes.nameOf(nodeOf(spec))}`,
   );
   problems.throwIfAny();
-  let schedules: string[] | undefined;
+  const checkJobActions = jobActionCheck(mesh, problems, plan);
   const all = resultOf(plan.of(rules)).map(({ spec }) => spec);
   const { saves, unchanged } = plan.of(rules);
   // A rule that was broken before must not stop an exported file from being applied, unless devices or jobs change.
@@ -255,25 +250,6 @@ async function checkRules(
       await checkFormulas(known.devices, spec);
       checkRule(known, spec, all);
     });
-    for (const [index, action] of (spec.actions ?? []).entries()) {
-      if (action.type !== "job") continue;
-      schedules ??= await schedulesAfter(mesh, plan);
-      if (schedules.includes(action.job)) continue;
-      problems.addField(item, {
-        field: `actions[${index}].job`,
-        message: `there is no scheduled job named ${action.job}`,
-      });
-    }
+    await checkJobActions(item, spec);
   }
-}
-
-/** The names of the scheduled jobs once the plan is applied. Unlike their commands, most users may list those. */
-async function schedulesAfter(mesh: Caller, plan: Plan): Promise<string[]> {
-  // The first page has all schedules and services.
-  const { items } = await mesh.call(listJobs, { limit: 1 });
-  const { deletions, saves } = plan.of(jobs);
-  const kinds = new Map(items.filter(({ kind }) => kind !== "once").map(({ kind, name }) => [name, kind]));
-  for (const { name } of deletions) kinds.delete(name);
-  for (const { spec } of saves) kinds.set(spec.name, jobKindOf(spec));
-  return [...kinds].flatMap(([name, kind]) => (kind === "schedule" ? [name] : []));
 }

@@ -140,6 +140,12 @@ describe("a faulty template changes nothing", () => {
     ["[iron]", "[irn]", /template bench: rule night: .*irn/],
     ["[iron]", "[door]", /line 13: template bench: rule night: block/],
     ["[iron]", "[closed]", /rule night: it can set only the template's devices/],
+    ["gpio: 23", "mqtt: { tasmota: lamp }", /line 7: template bench: device lamp: mqtt.tasmota: must have/],
+    [
+      "while: { device: closed, is: on }\n        block: [iron]",
+      "when: { type: change, device: door }\n        actions: [{ type: job, job: copy }]",
+      /rule night: actions\[0\].job: there is no scheduled job named copy/,
+    ],
     ["is: on", "is: banana", /line 12: template bench: rule night: while.is/],
     ["gpio: 22", "gpio: 23", /line 9: template bench: device iron: gpio: GPIO23 is used by the device lamp/],
     ["name: door", "name: lamp", /line 8: template bench: device lamp: name: is already used on line 7/],

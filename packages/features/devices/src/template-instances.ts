@@ -22,6 +22,7 @@ import { checkInterlockAmong } from "./local/check-interlock.ts";
 import { loadCodeFor } from "./local/lazy-code.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import { checkWiring, planDevice } from "./local/plan.ts";
+import { withNodeName } from "./node-topics.ts";
 import type { DevicesContext, DevicesPorts } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
 import { renamedSettings } from "./references.ts";
@@ -62,7 +63,7 @@ export class TemplateDevices {
   ): Promise<{ entries: Entry[]; infos: DeviceInfo[] }> {
     const { catalog, network, sensors } = this.#components;
     const node = network.self;
-    const parsed = [];
+    const parsed: (DeviceSettings & Entry)[] = [];
     for (const [index, entry] of entries.entries())
       parsed.push(await inEntry("devices", index, async () => parseInput(entrySchema, entry, "device")));
     const shared = catalog
@@ -76,7 +77,7 @@ export class TemplateDevices {
     for (const entry of inOrderOfCreation(parsed, (each) => each)) {
       const { name, ...settings } = entry;
       await inEntry("devices", parsed.indexOf(entry), async () => {
-        checkTemplateDevice(settings, entries);
+        checkTemplateDevice(entry, parsed);
         demandEffects(this.#components, requester, { after: { name, node, settings } });
         await loadCodeFor(settings);
         const devices = () => [...infos(), ...shared.map(({ info }) => info), ...nodes];
@@ -104,6 +105,7 @@ export class TemplateDevices {
           ...settings,
           interlock: `${prefix}-${settings.interlock}`.slice(0, 63).replace(/-+$/, ""),
         };
+      if (settings.mqtt !== undefined) settings = { ...settings, mqtt: withNodeName(settings.mqtt, prefix) };
       return { name, settings };
     });
     return inOrderOfCreation(devices, ({ name, settings }) => ({ ...settings, name })).map(

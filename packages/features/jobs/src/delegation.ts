@@ -1,8 +1,9 @@
-// Lets a node trigger a schedule while its user is away, as a rule does. The user signs a grant for one schedule and one node.
-// The signature of each copy is that grant, followed by the node's own signature over the copy.
+// Lets a node trigger a schedule while its user is away, as a rule does. The user signs a grant for one schedule and one node,
+// or a node template whose rule runs the schedule. The signature of each copy is that grant, followed by the node's own
+// signature over the copy.
 import { isDeepStrictEqual } from "node:util";
 import type { SelfReportSigner } from "@pi-controller/mesh";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { JobStore } from "./history/job-store.ts";
 import type { Members } from "./members.ts";
 import {
@@ -12,7 +13,7 @@ import {
   runsAnywhere,
   type SignedJob,
 } from "./model/definition.ts";
-import type { SchedulerContext } from "./ports.ts";
+import type { SchedulerContext, TemplateGrants } from "./ports.ts";
 import { demandTriggerable } from "./revocation.ts";
 
 /** It cannot occur in a JWT. */
@@ -22,6 +23,7 @@ export interface DelegationComponents
   extends Pick<SchedulerContext, "evidence" | "nodes" | "signer" | "trust"> {
   readonly members: Pick<Members, "targetsOf">;
   readonly store: JobStore;
+  readonly templateGrants?: TemplateGrants | undefined;
 }
 
 /** @throws MeshError NOT_FOUND or FAILED_PRECONDITION unless `name` is a schedule that a node can trigger by itself */
@@ -36,6 +38,14 @@ export function delegableSchedule(components: DelegationComponents, name: string
   return job;
 }
 
+/** What a signature must cover to let a node trigger a schedule. @throws as `TemplateGrants` */
+export function digestToGrant(
+  { templateGrants }: DelegationComponents,
+  claim: { readonly signature: string; readonly job: string; readonly node: NodeId },
+): string {
+  return templateGrants?.(claim) ?? grantDigestOf(claim.job, claim.node);
+}
+
 /** Signs a copy as this node, which is its first custodian. */
 export function signDelegated(signer: SelfReportSigner, copy: JobDefinition, grant: string): SignedJob {
   const text = JSON.stringify(copy);
@@ -47,7 +57,7 @@ export function signDelegated(signer: SelfReportSigner, copy: JobDefinition, gra
  * Checks that a delegated copy comes from the node that it names, and runs exactly what a user has scheduled.
  *
  * @returns the grant, and the digest that it must cover; undefined for a job that a user has signed directly
- * @throws MeshError PERMISSION_DENIED; as `delegableSchedule`
+ * @throws MeshError PERMISSION_DENIED; as `delegableSchedule` and `digestToGrant`
  */
 export function checkDelegated(
   components: DelegationComponents,
@@ -69,7 +79,7 @@ export function checkDelegated(
     job.targets.includes(nodes.self) && !members.targetsOf(spec.placement).includes(nodes.self);
   if (isMisplaced || !isDeepStrictEqual([job.spec, job.secrets], [spec, original.secrets]))
     throw new MeshError("PERMISSION_DENIED", `The job does not match the schedule ${original.id}`);
-  return { signature, digest: grantDigestOf(original.id, node) };
+  return { signature, digest: digestToGrant(components, { signature, job: original.id, node }) };
 }
 
 function provenBytes(text: string): Uint8Array {

@@ -20,7 +20,7 @@ import { collectJobMetrics, NO_JOBS } from "./metrics.ts";
 import { evictionPolicyRemoval } from "./migrations/eviction-policy.ts";
 import { grantDigestOf } from "./model/definition.ts";
 import { oldCopyWatch } from "./old-copy.ts";
-import type { LocksPort } from "./ports.ts";
+import type { LocksPort, TemplateGrants } from "./ports.ts";
 import { jobProblemSource } from "./problems/problem-source.ts";
 import { JobPins, type JobPinsPorts } from "./runner/job-pins.ts";
 import type { Runner } from "./runner/runner.ts";
@@ -34,6 +34,7 @@ export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
   readonly clusters: ClusterAccess;
   readonly locks: LocksPort;
   readonly pins: JobPinsPorts;
+  readonly templateGrants: TemplateGrants;
   /** The objects of a backup's part that a restore of the mesh has still to bring back. */
   readonly unrestoredNames: (part: string) => readonly string[];
 }
@@ -46,6 +47,7 @@ export interface JobsFeature extends Feature {
   readonly sensorCommands: () => Promise<SensorCommands>;
   /** Lets a node trigger a schedule in a user's absence; see `Submissions.grant` and `Submissions.triggerGranted`. */
   readonly triggers: {
+    check(job: string): Promise<void>;
     grant(job: string, node: NodeId, call: CallContext): Promise<string>;
     run(job: string, grant: string): Promise<unknown>;
     /** The digest that a grant's signature covers. */
@@ -78,6 +80,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
       pins,
       requireNotInCluster: (name, call) => requireNotInCluster(inClusters, name, call),
       runner,
+      templateGrants: ports.templateGrants,
       texts: new TextFiles(join(directory, "texts")),
       unrestoredDirectories: () => ports.unrestoredNames("job-directories"),
     }),
@@ -116,6 +119,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     ],
     terminals,
     triggers: {
+      check: async (job) => (await loader.load()).api.submissions.checkGrantable(job),
       grant: async (job, node, call) => (await loader.load()).api.submissions.grant(job, node, call),
       run: async (job, grant) => (await loader.load()).api.submissions.triggerGranted(job, grant),
       grantDigestOf,

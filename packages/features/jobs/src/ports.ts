@@ -127,5 +127,17 @@ export interface TextsPort {
   removeExcept(needed: () => ReadonlySet<string | undefined>): Promise<void>;
 }
 
+/**
+ * Tells whether a signature is that of a node template, which lets the template's nodes trigger the schedules that its rules run.
+ *
+ * @returns the digest that the signature must cover; undefined if it is not a template's
+ * @throws MeshError PERMISSION_DENIED if the template does not cover this job and node
+ */
+export type TemplateGrants = (claim: {
+  readonly signature: string;
+  readonly job: string;
+  readonly node: NodeId;
+}) => string | undefined;
+
 /** @throws MeshError if a schedule or service may not have this name */
 export type NameCheck = (name: string, call: CallContext) => Promise<void>;

@@ -37,6 +37,7 @@ import type {
   NameCheck,
   PinsPort,
   SchedulerContext,
+  TemplateGrants,
   TextsPort,
 } from "./ports.ts";
 import { standingProblems } from "./problems/standing-problems.ts";
@@ -67,6 +68,7 @@ export interface SchedulerPorts {
   readonly directories?: DirectoriesPort | undefined;
   readonly unrestoredDirectories?: HomesComponents["unrestoredDirectories"];
   readonly requireNotInCluster?: NameCheck | undefined;
+  readonly templateGrants?: TemplateGrants | undefined;
   /** Where runs reach this node's API. Without it, jobs cannot have a role. */
   readonly apiUrl?: (() => string) | undefined;
 }

@@ -128,12 +128,6 @@ export function checkTemplateRule(spec: RuleSpec, own: readonly DeviceInfo[]): v
   const invalid = (field: string, message: string) => fieldError("Invalid rule", field, message);
   const isOwn = (name: string) => own.some((device) => device.name === name);
   if (spec.node !== undefined) throw invalid("node", "a template's rule runs on each of its nodes");
-  // A user grants a job to one node, and nobody is there to do that for a new one.
-  if (spec.actions?.some(({ type }) => type === "job"))
-    throw invalid(
-      "actions",
-      "the right to run a job must be signed for one node, so a template cannot have it. Add this rule outside the template, where it can read the template's devices",
-    );
   if (powerActionsOf(spec).length > 0)
     throw invalid(
       "actions",

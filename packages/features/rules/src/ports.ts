@@ -76,6 +76,8 @@ export interface RulesPorts {
   readonly isLeaving?: (device: string) => boolean;
   /** Stops the rules whose node templates have changed while this node was off, and adds new blocks. Rules wait for it at a start. */
   readonly prepareTemplates?: () => Promise<void>;
+  /** The signature of a node template's latest version, which is the grant for the jobs of its rules. */
+  readonly grantOfTemplate?: (template: string) => Promise<string | undefined>;
   readonly devices: DeviceDirectory;
   readonly alerts: {
     send(alert: Message): Promise<void>;
@@ -90,6 +92,8 @@ export interface RulesPorts {
   readonly jobs: {
     /** Signs the caller's consent that `node` may run a job. @throws MeshError if a rule cannot run that job */
     grant(job: string, node: NodeId, call: CallContext): Promise<string>;
+    /** @throws MeshError as `grant` does about the job */
+    check?(job: string): Promise<void>;
     /** The digest that `grant` signs. */
     grantDigestOf?(job: string, node: NodeId): string;
     /** Resolves once the job is submitted. @throws MeshError UNAUTHENTICATED if the grant has lapsed */

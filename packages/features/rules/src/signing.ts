@@ -52,11 +52,23 @@ async function grantJobs(
   const grants: Record<string, string> = {};
   for (const [index, action] of actions.entries()) {
     if (action.type !== "job") continue;
-    grants[action.job] = await jobs.grant(action.job, node, call).catch((error: unknown) => {
-      const isAboutJob =
-        error instanceof MeshError && ["NOT_FOUND", "FAILED_PRECONDITION"].includes(error.code);
-      throw isAboutJob ? fieldError("Invalid rule", `actions[${index}].job`, error.message) : error;
-    });
+    grants[action.job] = await inJobAction(index, jobs.grant(action.job, node, call));
   }
   return grants;
+}
+
+/** For a rule of a template, whose own signature is the grant. @throws MeshError INVALID_ARGUMENT that names the action */
+export async function checkJobs({ jobs }: Components, { actions = [] }: RuleSpec): Promise<void> {
+  for (const [index, action] of actions.entries())
+    if (action.type === "job") await inJobAction(index, jobs.check?.(action.job));
+}
+
+async function inJobAction<Result>(index: number, work: Promise<Result> | Result): Promise<Result> {
+  try {
+    return await work;
+  } catch (error) {
+    const isAboutJob =
+      error instanceof MeshError && ["NOT_FOUND", "FAILED_PRECONDITION"].includes(error.code);
+    throw isAboutJob ? fieldError("Invalid rule", `actions[${index}].job`, error.message) : error;
+  }
 }

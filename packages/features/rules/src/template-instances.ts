@@ -17,6 +17,7 @@ import type { LocalRules } from "./node/local-rules.ts";
 import type { RulesComponents } from "./ports.ts";
 import { renameInRule } from "./renaming.ts";
 import { demandEffects, deviceOfRule } from "./rights.ts";
+import { checkJobs } from "./signing.ts";
 
 export interface TemplateRulesComponents extends RulesComponents {
   readonly local: () => Promise<LocalRules>;
@@ -58,6 +59,7 @@ export class TemplateRules {
         const spec = this.#specOf(request);
         checkTemplateRule(spec, own);
         demandEffects(this.#components, requester, { after: spec });
+        await checkJobs(this.#components, spec);
         await checkFormulas(devices, spec);
         checkRule(
           { ...this.#components, devices },

@@ -3,6 +3,7 @@ import { withResources } from "@pi-controller/feature/resources";
 import { implement, withDryRun } from "@pi-controller/procedures";
 import * as contract from "./contract/index.ts";
 import type { Follower } from "./follower.ts";
+import { grantedDigest, type JobClaim } from "./job-grants.ts";
 import type { TemplatesContext, TemplatesPorts } from "./ports.ts";
 import { Templates } from "./templates.ts";
 
@@ -10,11 +11,16 @@ export type { TemplatesPorts } from "./ports.ts";
 
 export interface TemplatesFeature extends Feature, Pick<Follower, "catchUp" | "prepare"> {
   specs(): contract.TemplateSpec[];
+  /** The signature of a template's latest version, with which its rules run jobs. */
+  grantOf(template: string): Promise<string | undefined>;
+  /** See `grantedDigest`. */
+  grantedDigest(claim: JobClaim): string | undefined;
 }
 
 /** Devices and rules for all nodes with a label. */
 export function templatesFeature(context: TemplatesContext, ports: TemplatesPorts): TemplatesFeature {
-  const templates = new Templates({ ...context, ...ports });
+  const components = { ...context, ...ports };
+  const templates = new Templates(components);
   const { follower, store } = templates;
   return withResources([store], {
     services: [follower],
@@ -27,6 +33,12 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
     ],
     problems: { onRequest: async () => templates.problems() },
     specs: () => store.all().map(({ spec }) => spec),
+    async grantOf(template) {
+      await store.log.adopt();
+      await ports.labels.adopt();
+      return store.latestOf(template)?.signature;
+    },
+    grantedDigest: (claim) => grantedDigest(components, store, claim),
     prepare: () => follower.prepare(),
     catchUp: (device) => follower.catchUp(device),
   } satisfies TemplatesFeature);

@@ -17,7 +17,7 @@ import {
   jobWithTimeZone,
 } from "../contract/spec.ts";
 import type { Custodian } from "../custody/custodian.ts";
-import { type DelegationComponents, delegableSchedule, signDelegated } from "../delegation.ts";
+import { type DelegationComponents, delegableSchedule, digestToGrant, signDelegated } from "../delegation.ts";
 import type { JobStore } from "../history/job-store.ts";
 import type { Journal } from "../history/journal.ts";
 import { makeDurable } from "../history/make-durable.ts";
@@ -158,6 +158,11 @@ export class Submissions {
     return this.#launch(job, call);
   }
 
+  /** @throws MeshError as `delegableSchedule` */
+  checkGrantable(name: string): void {
+    delegableSchedule(this.#components, name);
+  }
+
   /**
    * Signs the caller's consent that `node` may trigger a schedule from now on.
    *
@@ -180,9 +185,8 @@ export class Submissions {
     await standing.refresh(name);
     const { id: copyOf, secrets, spec: scheduled } = delegableSchedule(this.#components, name);
     const { schedule: _schedule, ...spec } = scheduled;
-    const requester = await evidence.verifyIntent(grant, grantDigestOf(name, nodes.self), {
-      isLasting: true,
-    });
+    const digest = digestToGrant(this.#components, { signature: grant, job: name, node: nodes.self });
+    const requester = await evidence.verifyIntent(grant, digest, { isLasting: true });
     const copy = {
       ...this.#define(spec, { correlationId: newId(), requester }, copyOf),
       copyOf,

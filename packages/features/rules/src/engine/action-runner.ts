@@ -205,12 +205,14 @@ export class ActionRunner {
   }
 
   async #runJob(job: string): Promise<void> {
-    const { caughtUp, jobs, onVerdict } = this.#components;
+    const { caughtUp, grantOfTemplate, jobs, onVerdict } = this.#components;
     // Right after a start, the rule may yet turn out to come from an old card.
     await caughtUp;
     if (this.#record.isOutdated === true) return;
     try {
-      await jobs.run(job, this.#record.jobGrants[job] ?? "");
+      const { jobGrants, template } = this.#record;
+      const grant = template === undefined ? jobGrants[job] : await grantOfTemplate?.(template);
+      await jobs.run(job, grant ?? "");
       onVerdict(`job ${job}`, undefined);
     } catch (error) {
       this.#fail(failureText(`run the job ${job}`, error));

@@ -7,6 +7,7 @@ import { describeActor, formatValue } from "@pi-controller/devices/contract";
 import { withResources } from "@pi-controller/feature/resources";
 import type { PeerParts } from "@pi-controller/feature/testing";
 import { historyFeature } from "@pi-controller/history";
+import { type PageFile, pageFile } from "@pi-controller/history/testing";
 import { pinsFeature } from "@pi-controller/pins";
 import { type PowerFeature, type PowerPorts, powerFeature } from "@pi-controller/power";
 import type { PowerAction } from "@pi-controller/power/contract";
@@ -19,6 +20,7 @@ import {
 import { createRule, updateRule } from "@pi-controller/rules/contract";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import { onTestFinished } from "vitest";
 import { Alerting } from "../../../packages/features/alerts/src/alerting.ts";
 import { ChannelStore } from "../../../packages/features/alerts/src/channels/channel-store.ts";
 import type { Transport } from "../../../packages/features/alerts/src/queue/transport.ts";
@@ -66,6 +68,7 @@ export function createFeatures(peer: PeerParts, surroundings: Surroundings) {
   const history = historyFeature(contextOf(manifests.history), {
     devices: devices.directory,
     wording: { describeActor, formatValue },
+    openFile: fileForTest,
   });
   const context = contextOf(manifests.alerts);
   const channels: ChannelStore = new ChannelStore(context, async (name) => alerting.views.channel(name));
@@ -117,6 +120,13 @@ export function createFeatures(peer: PeerParts, surroundings: Surroundings) {
   });
   const alerts = withResources([channels.resources], { services: [alerting], channels });
   return { pins, devices, history, alerts, rules, ruleSignatures, power };
+}
+
+/** A peer that crashes leaves its files open, and Node throws when it collects such a handle. Closing writes nothing. */
+function fileForTest(path: string): PageFile {
+  const file = pageFile(path);
+  onTestFinished(() => file.close());
+  return file;
 }
 
 function createPower(

@@ -22,7 +22,7 @@ import type { FormerPlaces } from "./moves/ports.ts";
 import { historyReplicas, movedHistory, refreshReplica } from "./moves/service.ts";
 import { savingProblems } from "./problems.ts";
 import { type Devices, recordDevices, recordMetrics } from "./recording/sources.ts";
-import { pageFile } from "./store/page-file.ts";
+import { type PageFile, pageFile } from "./store/page-file.ts";
 
 export interface HistoryPorts {
   readonly devices: Devices;
@@ -30,6 +30,8 @@ export interface HistoryPorts {
   readonly formerPlaces?: FormerPlaces;
   /** Tells a meter of this node about a corrected day, which is counted from 1970. */
   readonly correctMeter?: (name: string, day: number, total: number) => Promise<void>;
+  /** `pageFile` by default. */
+  readonly openFile?: (path: string) => PageFile;
 }
 
 const handlers = () => import("./handlers.ts");
@@ -37,16 +39,16 @@ const handlers = () => import("./handlers.ts");
 /** Records this node's devices and metrics, and answers queries for the history of any node. */
 export function historyFeature(
   context: MeshContext & Pick<FeatureContext<typeof manifest>, "paths" | "state">,
-  { correctMeter, devices, formerPlaces, wording }: HistoryPorts,
+  { correctMeter, devices, formerPlaces, openFile = pageFile, wording }: HistoryPorts,
 ): Feature {
   const { clock, logger, nodes, paths, trust } = context;
-  const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: pageFile(paths.history) });
+  const history = new LocalHistory({ clock, logger, nodeClock: trust.clock, file: openFile(paths.history) });
   const changes = new ChangeLog({
     clock,
     history,
     logger,
     nodeClock: trust.clock,
-    file: pageFile(paths.changes),
+    file: openFile(paths.changes),
   });
   const components = { ...context, changes, devices, formerPlaces, wording, history };
   const backups = historyBackups(components, () => refreshReplica(components));

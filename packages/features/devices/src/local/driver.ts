@@ -26,6 +26,8 @@ export interface Driver extends Resumable {
   stop(): void | Promise<void>;
   /** Takes the values that it can read. @throws MeshError INVALID_ARGUMENT if there are none */
   acceptReport?(values: ReportedValues): Promise<DeviceState>;
+  /** Resolves once an output's state reflects the demands so far. Never rejects. */
+  caughtUp?(): Promise<void>;
   /** The node has turned out to run from an old copy of its card. */
   distrustCard?(): void;
   /** @param missed how many edges the kernel dropped just before this change */

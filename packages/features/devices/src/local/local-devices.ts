@@ -458,6 +458,7 @@ export class LocalDevices implements Service {
     return {
       ...this.#components,
       interlocks: this.#interlocks,
+      outputCaughtUp: async (name) => this.#running.get(name)?.caughtUp(),
       protections: this.#protections,
       reservations: this.#reservations,
       saved: this.#saved,

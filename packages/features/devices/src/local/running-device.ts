@@ -230,6 +230,11 @@ export class RunningDevice {
     }
   }
 
+  /** See `Driver.caughtUp`. */
+  async caughtUp(): Promise<void> {
+    await this.#driver?.caughtUp?.();
+  }
+
   /** See `Driver.acceptReport`. */
   async acceptReport(values: ReportedValues): Promise<DeviceState> {
     const name = this.#components.names.nameOf(this.#record.name);

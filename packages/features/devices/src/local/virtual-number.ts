@@ -19,6 +19,7 @@ export class VirtualNumber implements Controller {
   /** By rule. */
   readonly #standing = new Map<string, number>();
   #record: DeviceRecord;
+  #state: DeviceState = UNKNOWN;
   #unfollow: Unsubscribe | undefined;
 
   constructor(components: NumberComponents, record: DeviceRecord) {
@@ -50,7 +51,9 @@ export class VirtualNumber implements Controller {
     const after = { value, unit: channel.unit, changedBy: actor, changedAt };
     this.#store.accept(before.value === value ? before : after, actor);
     this.#standing.clear();
-    const state = this.#report();
+    // A rule may correct the value during the report.
+    this.#report();
+    const state = this.#state;
     await this.#store.save(actor);
     return state;
   }
@@ -69,13 +72,13 @@ export class VirtualNumber implements Controller {
     return this.#record.channels[0] ?? { name: "value", type: "gauge", unit: "", decimals: 0 };
   }
 
-  #report(): DeviceState {
-    const state = this.#store.isHeld ? { ...UNKNOWN, problem: `It has no value: ${HELD}` } : this.#state();
-    this.#components.report(state);
-    return state;
+  #report(): void {
+    this.#state = this.#currentState();
+    this.#components.report(this.#state);
   }
 
-  #state(): DeviceState {
+  #currentState(): DeviceState {
+    if (this.#store.isHeld) return { ...UNKNOWN, problem: `It has no value: ${HELD}` };
     const channel = this.#channel;
     // An edit may have narrowed the range.
     const withValue = (value: number) =>

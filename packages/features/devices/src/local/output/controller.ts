@@ -161,6 +161,7 @@ export class OutputController implements Controller {
         await this.#passes.run();
         this.#timer.cancel();
       },
+      caughtUp: () => this.#passes.caughtUp(),
       onPinChange: (change) => this.#onPinChange(change),
       onRemoteChange: (change) => this.#onRemoteChange(change),
       onTrip: (cause) => this.#onTrip(cause),

@@ -38,6 +38,11 @@ export class Passes {
     while (this.#ended < wanted) await this.nextEnd();
   }
 
+  /** Resolves when the passes that were requested so far have ended. */
+  caughtUp(): Promise<void> {
+    return this.#reconciler.caughtUp();
+  }
+
   /** Resolves when any pass ends. */
   nextEnd(): Promise<void> {
     this.#nextEnd ??= Promise.withResolvers();

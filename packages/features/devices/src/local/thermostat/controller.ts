@@ -10,7 +10,7 @@ import {
   type Regulation,
 } from "@pi-controller/device-model";
 import { followResume, readSnapshot, type Snapshot } from "@pi-controller/device-model/snapshot";
-import { isTimeZone, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { isTimeZone, SingleTimer, Subscriptions, unlessLate } from "@pi-controller/runtime";
 import { MeshError, standardUnit } from "@pi-controller/schema";
 import * as z from "zod";
 import { sidesOf } from "../../contract/index.ts";
@@ -43,12 +43,16 @@ export interface ThermostatComponents
     "catchUpOnOff" | "demand" | "get" | "list" | "nameOf" | "observe" | "stateOf" | "watch"
   >;
   readonly handOver: Pick<HandOver, "settled">;
+  /** See `Driver.caughtUp`. */
+  readonly outputCaughtUp: (name: string) => Promise<void>;
   readonly protections: Pick<Protections, "find">;
   readonly ruleDefinitions: Pick<RuleDefinitions, "followRegulator">;
 }
 
 /** Timers follow the monotonic clock, so the wall clock and the time zone are looked at again this often. */
 const CHECK_EVERY_MS = 30_000;
+/** Enough for one attempt to switch a plug. One that does not answer gets several, which would outlast the request. */
+const OUTPUTS_FOLLOW_WITHIN_MS = 5_000;
 
 /** The target and its override are not in it, because each command saves those. */
 const snapshotSchema = z.object({ rises: z.record(z.string(), riseSchema) });
@@ -101,6 +105,7 @@ export class ThermostatController implements Controller {
       );
   }
 
+  /** Resolves once the outputs have followed, because the state shows what they do. A rule does not wait for that. */
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const { name } = this.#record;
     const changedAt = timestamp(this.#components.now());
@@ -117,8 +122,8 @@ export class ThermostatController implements Controller {
     if (goesOff && this.#regulation !== undefined) this.#endOutputCommands(actor);
     this.#fingerprint = "";
     this.#update();
-    const state = this.#state;
-    await this.#store.save(actor);
+    const answer = actor.type === "rule" ? this.#state : this.#stateAfterOutputs();
+    const [state] = await Promise.all([answer, this.#store.save(actor)]);
     return state;
   }
 
@@ -149,6 +154,24 @@ export class ThermostatController implements Controller {
     this.#subscriptions.end();
     this.#timer.cancel();
     this.#use(undefined);
+  }
+
+  async #stateAfterOutputs(): Promise<DeviceState> {
+    await unlessLate(
+      this.#components.clock,
+      OUTPUTS_FOLLOW_WITHIN_MS,
+      this.#outputsCaughtUp(),
+      async () => {},
+    );
+    return this.#state;
+  }
+
+  async #outputsCaughtUp(): Promise<void> {
+    const outputs = sidesOf(this.#record.settings).map(({ output }) => output);
+    const caughtUp = () => Promise.all(outputs.map(this.#components.outputCaughtUp));
+    await caughtUp();
+    // One side starts only after the other has stopped.
+    if (outputs.length > 1) await caughtUp();
   }
 
   /** Whoever switches the heating off also means a heater that was switched on by hand. */

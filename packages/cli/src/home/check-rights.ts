@@ -93,10 +93,9 @@ async function deviceNeeds(mesh: Caller, plan: Plan, granted: readonly Rule[]): 
     };
   };
   const seesRules = rulesAllow(granted, { verb: "list", resource: "rules" });
-  const surroundings = {
-    devices: resultOf(plan.of(devices)).map(({ spec }) => placed(spec)),
-    rules: usesOf(seesRules ? await rules.load(mesh) : [], RULE_RIGHTS),
-  };
+  const planned = resultOf(plan.of(devices)).map(({ spec }) => placed(spec));
+  const uses = usesOf(seesRules ? await rules.load(mesh) : [], RULE_RIGHTS);
+  const surroundings = { devices: () => planned, rules: () => uses };
   const rightsFor = (before?: NewDevice, after?: NewDevice): Access[] => [
     ...effectsOf({ before: before && placed(before), after: after && placed(after) }, surroundings).flatMap(
       ({ rights }) => rights,

@@ -25,6 +25,6 @@ export function demandEffects(components: Components, requester: Requester, edit
 }
 
 export function effectsInMesh({ catalog, names, ruleUses }: Components, edit: DeviceEdit): Effect[] {
-  const devices = [...catalog.all().values()].flat().map(({ node, record }) => ({ ...record, node }));
-  return effectsOf(edit, { devices, rules: ruleUses(), nameOf: names.nameOf });
+  const devices = () => [...catalog.all().values()].flat().map(({ node, record }) => ({ ...record, node }));
+  return effectsOf(edit, { devices, rules: ruleUses, nameOf: names.nameOf });
 }

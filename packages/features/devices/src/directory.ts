@@ -70,6 +70,8 @@ export class MeshDirectory implements DeviceDirectory {
   readonly #onError = (error: unknown): void =>
     this.#components.logger.error({ error }, "A device watcher failed");
   readonly #watched = new Set<{ readonly names: Watched }>();
+  /** Set while there are watchers. */
+  #unobserveCatalog: Unsubscribe | undefined;
 
   constructor(components: DirectoryComponents) {
     this.#components = components;
@@ -149,7 +151,6 @@ export class MeshDirectory implements DeviceDirectory {
     };
     // Also covers a device that appears, moves or is deleted, and a state that arrives before its device.
     const catchUp = () => {
-      this.#followNodes();
       const isGroup = typeof names === "string";
       const group = isGroup ? this.#group(names) : undefined;
       for (const name of isGroup ? new Set([...(group?.keys() ?? []), ...delivered.keys()]) : names) {
@@ -159,17 +160,13 @@ export class MeshDirectory implements DeviceDirectory {
       }
     };
     const subscriptions = new Subscriptions();
-    this.#watched.add(watcher);
     subscriptions.add(
+      this.#addWatcher(watcher),
       catalog.observe(catchUp),
       (isFirst ? this.#firstUpdates : this.#updates).on(({ isNode = false, name }) => {
         if (typeof names === "string" ? isNode === (names === "nodes") : names.includes(name))
           deliverInOrder(name);
       }),
-      () => {
-        this.#watched.delete(watcher);
-        this.#followNodes();
-      },
     );
     catchUp();
     return () => subscriptions.end();
@@ -242,6 +239,20 @@ export class MeshDirectory implements DeviceDirectory {
   #outputCalled(name: string): string {
     const { demands, local } = this.#components;
     return local()?.running(name) === undefined ? demands.presentNameOf(name) : name;
+  }
+
+  /** Follows the nodes of all watched devices. After a change of the catalog, that happens once, before any watcher catches up. */
+  #addWatcher(watcher: { readonly names: Watched }): Unsubscribe {
+    this.#watched.add(watcher);
+    this.#unobserveCatalog ??= this.#components.catalog.observe(() => this.#followNodes());
+    this.#followNodes();
+    return () => {
+      this.#watched.delete(watcher);
+      this.#followNodes();
+      if (this.#watched.size > 0) return;
+      this.#unobserveCatalog?.();
+      this.#unobserveCatalog = undefined;
+    };
   }
 
   #tellWatchers(update: Update): void {

@@ -16,5 +16,7 @@ it.each<[Partial<DeviceSettings>, boolean, DeviceSettings]>([
 ])("knows whether %j affects the rules that read a sensor: %s", (change, isAffected, settings) => {
   const before = { name: "tank", node: "a", settings };
   const after = { ...before, settings: { ...settings, ...change } };
-  expect(effectsOf({ before, after }, { devices: [], rules: [rule] })).toEqual(isAffected ? [rule] : []);
+  expect(effectsOf({ before, after }, { devices: () => [], rules: () => [rule] })).toEqual(
+    isAffected ? [rule] : [],
+  );
 });

@@ -34,9 +34,10 @@ export interface DeviceEdit {
   readonly setsCount?: boolean;
 }
 
+/** The lists are made on demand, because most edits need neither. */
 export interface Surroundings {
-  readonly devices: readonly PlacedDevice[];
-  readonly rules: readonly DeviceUse[];
+  readonly devices: () => readonly PlacedDevice[];
+  readonly rules: () => readonly DeviceUse[];
   readonly nameOf?: (id: string) => string;
 }
 
@@ -179,7 +180,7 @@ function interlockEffect(
   { devices }: Surroundings,
 ): Finding[] {
   if (interlock === undefined) return [];
-  const partners = devices.filter(
+  const partners = devices().filter(
     (each) => each.node === node && each.name !== name && each.settings.interlock === interlock,
   );
   return [{ label: `the interlock ${interlock}`, rights: partners.map((each) => operating(each.name)) }];
@@ -196,12 +197,12 @@ function tripEffect(device: PlacedDevice): Finding[] {
 
 /** Rules, formulas and thermostats refer to a device by name, so they also depend on a new device that takes that name. */
 function dependentsOf({ name, protection }: PlacedDevice, { devices, rules }: Surroundings): Finding[] {
-  const readers = readersOf(name, devices);
+  const readers = readersOf(name, devices());
   const read = [name, ...readers.map((each) => each.name)];
   const isBlockable = (protection?.rules.length ?? 0) > 0;
   return [
     ...readers.flatMap((each) => [...formulaEffect(each), ...thermostatUse(each), ...tripEffect(each)]),
-    ...rules.filter(
+    ...rules().filter(
       ({ inputs, outputs }) => outputs.includes(name) || inputs.some((each) => read.includes(each)),
     ),
     ...(isBlockable ? [{ label: "the blocks of", device: name, rights: [lifting(name)] }] : []),

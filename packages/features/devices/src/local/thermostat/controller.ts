@@ -40,13 +40,13 @@ export interface ThermostatComponents
   readonly demands: Pick<Demands, "follow">;
   readonly devices: Pick<
     DeviceDirectory,
-    "catchUpOnOff" | "demand" | "get" | "list" | "nameOf" | "observe" | "stateOf" | "watch"
+    "catchUpOnOff" | "demand" | "get" | "nameOf" | "observe" | "stateOf" | "watch"
   >;
   readonly handOver: Pick<HandOver, "settled">;
   /** See `Driver.caughtUp`. */
   readonly outputCaughtUp: (name: string) => Promise<void>;
   readonly protections: Pick<Protections, "find">;
-  readonly ruleDefinitions: Pick<RuleDefinitions, "followRegulator">;
+  readonly ruleDefinitions: Pick<RuleDefinitions, "followRegulator" | "rules">;
 }
 
 /** Timers follow the monotonic clock, so the wall clock and the time zone are looked at again this often. */
@@ -191,10 +191,9 @@ export class ThermostatController implements Controller {
   }
 
   #onDevicesChanged(): void {
-    const { devices, network } = this.#components;
     const { definedByRule } = this.#record;
     if (definedByRule !== undefined || this.#isClosed) return;
-    this.#rival = rivalRuleOf(devices, this.#record, network.self);
+    this.#rival = rivalRuleOf(this.#components.ruleDefinitions.rules, this.#record);
     if (this.#rival !== undefined) this.#use(undefined);
     if (this.#rival !== undefined || this.#ownRegulator !== undefined) {
       this.#update();

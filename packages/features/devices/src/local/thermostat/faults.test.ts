@@ -14,7 +14,6 @@ const devices = [
 ].map((record) => infoOf(record, "a"));
 const directory = {
   nameOf: (id: string) => id,
-  list: () => devices,
   get: (name: string) => devices.find((each) => each.name === name),
 };
 const faultWith = (settings: Partial<DeviceSettings>) =>

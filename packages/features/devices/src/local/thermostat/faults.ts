@@ -1,10 +1,10 @@
-import { channelOf, type DeviceDirectory } from "@pi-controller/device-model";
+import { channelOf, type DeviceDirectory, type ThermostatRule } from "@pi-controller/device-model";
 import { standardUnit } from "@pi-controller/schema";
 import { sidesOf } from "../../contract/index.ts";
 import { canBeRegulated, reachableTargets, regulatorSettingsOf, targetsOf } from "../../kinds/thermostat.ts";
 import type { DeviceRecord } from "../../records.ts";
 
-type Devices = Pick<DeviceDirectory, "get" | "list" | "nameOf">;
+type Devices = Pick<DeviceDirectory, "get" | "nameOf">;
 
 /** A change of other devices that keeps a thermostat from working. */
 export interface Fault {
@@ -51,13 +51,10 @@ function sensorProblem(devices: Devices, { channels, settings }: DeviceRecord): 
 }
 
 /** A thermostat rule on the same output. Saving refuses that, but a stored rule may be older than the check. The rule then wins. */
-export function rivalRuleOf(devices: Devices, { settings }: DeviceRecord, node: string): string | undefined {
-  return devices
-    .list()
-    .find(
-      (each) =>
-        each.definedByRule !== undefined &&
-        each.node === node &&
-        sidesOf(settings).some(({ output }) => output === each.thermostat?.output),
-    )?.definedByRule;
+export function rivalRuleOf(
+  rules: readonly ThermostatRule[],
+  { settings }: DeviceRecord,
+): string | undefined {
+  const outputs = sidesOf(settings).map(({ output }) => output);
+  return rules.find((rule) => outputs.includes(rule.settings.output))?.name;
 }

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import type { MeshAccess } from "../../../scripts/mesh-setup.ts";
+import { askAt, bearer, type MeshAccess } from "../../../scripts/mesh-setup.ts";
 import { allAlive, type BundledPeer, BundledPeers } from "../../support/bundled-peers.ts";
 import type { Cleanup } from "../../support/peer-process.ts";
 import { cpuMs } from "../footprint/usage.ts";
@@ -18,15 +18,20 @@ const WINDOW_MS = 3_000;
 /** The share of a core below which a node counts as quiet. */
 const QUIET = 0.06;
 const QUIET_WITHIN_MS = 120_000;
+/** A device of the first node. */
+const EDITED_DEVICE = "hall-light-1";
+const EDITS = 50;
 
 export interface Cost {
   /** Of each node, without its idle use. The first node gets the requests. */
   readonly cpuSeconds: readonly number[];
   /** Until `pictl apply` has ended. */
   readonly wallSeconds: number;
+  /** Likewise the mean CPU time for changing one device's room afterwards. */
+  readonly editCpuMs: readonly number[];
 }
 
-/** Applies a house to a new mesh, with the peer and the `pictl` in a bundle's directory. */
+/** Applies a house to a new mesh and then edits one device, with the peer and the `pictl` in a bundle's directory. */
 export async function measureApply(cleanup: Cleanup, bundle: string, deviceCount: number): Promise<Cost> {
   const directory = cleanup.temporaryDirectory();
   const peers = new BundledPeers(directory, BOARD, bundle);
@@ -36,22 +41,52 @@ export async function measureApply(cleanup: Cleanup, bundle: string, deviceCount
   const mesh = await Promise.all(places.map((place) => peers.start(place)));
   const settled = sleep(SETTLED_AFTER_MS);
   await allAlive(mesh, access);
-  const pictl = await loggedInPictl({ bundle, directory }, mesh[0]?.url ?? "", access);
+  const url = mesh[0]?.url ?? "";
+  const pictl = await loggedInPictl({ bundle, directory }, url, access);
   const file = join(directory, "home.yaml");
   writeFileSync(file, homeFile(deviceCount, NODES));
   await settled;
 
+  const apply = await costOf(mesh, () => pictl("apply", file));
+  // The first round compiles the code.
+  await editRooms(url, access);
+  const edits = await costOf(mesh, () => editRooms(url, access));
+  return {
+    cpuSeconds: apply.cpuMs.map((ms) => ms / 1_000),
+    wallSeconds: apply.wallMs / 1_000,
+    editCpuMs: edits.cpuMs.map((ms) => ms / EDITS),
+  };
+}
+
+/** @returns each node's CPU time until all are quiet again, without its idle use */
+async function costOf(
+  mesh: readonly BundledPeer[],
+  work: () => Promise<unknown>,
+): Promise<{ readonly cpuMs: number[]; readonly wallMs: number }> {
   const idle = await quietUse(mesh);
   const before = mesh.map(({ child }) => cpuMs(child));
   const startedMs = performance.now();
-  await pictl("apply", file);
-  const wallSeconds = (performance.now() - startedMs) / 1_000;
+  await work();
+  const wallMs = performance.now() - startedMs;
   await quietUse(mesh);
   const elapsedMs = performance.now() - startedMs;
-  const cpuSeconds = mesh.map(
-    ({ child }, index) => (cpuMs(child) - (before[index] ?? 0) - (idle[index] ?? 0) * elapsedMs) / 1_000,
-  );
-  return { cpuSeconds, wallSeconds };
+  return {
+    cpuMs: mesh.map(
+      ({ child }, index) => cpuMs(child) - (before[index] ?? 0) - (idle[index] ?? 0) * elapsedMs,
+    ),
+    wallMs,
+  };
+}
+
+async function editRooms(url: string, access: MeshAccess): Promise<void> {
+  for (let edit = 0; edit < EDITS; edit++) {
+    const { body, status } = await askAt(url)(`/api/v2/devices/${EDITED_DEVICE}`, {
+      method: "PATCH",
+      headers: { ...bearer(access), "content-type": "application/json" },
+      body: JSON.stringify({ room: `Room ${edit}` }),
+    });
+    if (status !== 200) throw new Error(`An edit was refused: ${JSON.stringify(body)}`);
+  }
 }
 
 async function loggedInPictl(

@@ -140,7 +140,8 @@ export function ownerProcedures(
     implement(setAtOwner, async ({ name, node: _node, ...command }, { beginChange, requester }) => {
       const devices = await local.load();
       beginChange?.();
-      return devices.operate(name, command, { type: "user", name: requester.userName });
+      const state = await devices.operate(name, command, { type: "user", name: requester.userName });
+      return (await devices.stateAfterOutputs(name)) ?? state;
     }),
   ];
 }

@@ -64,6 +64,8 @@ export interface Controller extends Resumable {
   fail?(error: unknown): void;
   /** For a device that is deleted, or becomes another kind. */
   close(): void;
+  /** For a thermostat, whose state shows what its outputs do: that state once they have followed, or have had their time. */
+  stateAfterOutputs?(): Promise<DeviceState>;
 }
 
 export interface DriverComponents

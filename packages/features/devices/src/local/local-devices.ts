@@ -249,6 +249,11 @@ export class LocalDevices implements Service {
     return this.#deviceOf(name).operate(command, actor);
   }
 
+  /** See `Controller.stateAfterOutputs`. */
+  async stateAfterOutputs(name: string): Promise<DeviceState | undefined> {
+    return this.#running.get(name)?.stateAfterOutputs();
+  }
+
   /** See `protectedOutputsOf`. */
   outputsOf(name: string): string[] {
     return protectedOutputsOf(name, this.#active().find((record) => record.name === name)?.settings);

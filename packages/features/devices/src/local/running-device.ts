@@ -235,6 +235,11 @@ export class RunningDevice {
     await this.#driver?.caughtUp?.();
   }
 
+  /** See `Controller.stateAfterOutputs`. */
+  async stateAfterOutputs(): Promise<DeviceState | undefined> {
+    return this.#controller?.stateAfterOutputs?.();
+  }
+
   /** See `Driver.acceptReport`. */
   async acceptReport(values: ReportedValues): Promise<DeviceState> {
     const name = this.#components.names.nameOf(this.#record.name);

@@ -105,7 +105,6 @@ export class ThermostatController implements Controller {
       );
   }
 
-  /** Resolves once the outputs have followed, because the state shows what they do. A rule does not wait for that. */
   async operate(command: DeviceCommand, actor: Actor): Promise<DeviceState> {
     const { name } = this.#record;
     const changedAt = timestamp(this.#components.now());
@@ -122,8 +121,8 @@ export class ThermostatController implements Controller {
     if (goesOff && this.#regulation !== undefined) this.#endOutputCommands(actor);
     this.#fingerprint = "";
     this.#update();
-    const answer = actor.type === "rule" ? this.#state : this.#stateAfterOutputs();
-    const [state] = await Promise.all([answer, this.#store.save(actor)]);
+    const state = this.#state;
+    await this.#store.save(actor);
     return state;
   }
 
@@ -156,7 +155,7 @@ export class ThermostatController implements Controller {
     this.#use(undefined);
   }
 
-  async #stateAfterOutputs(): Promise<DeviceState> {
+  async stateAfterOutputs(): Promise<DeviceState> {
     await unlessLate(
       this.#components.clock,
       OUTPUTS_FOLLOW_WITHIN_MS,

@@ -67,6 +67,18 @@ describe.each([
   });
 });
 
+it("rests a cooler with afterRestart: off after a crash, although it last saved its state before the boot", async () => {
+  const { home, laterStates } = await running({ ...WIRED, afterRestart: "off" });
+  await home.set(name, "off", 10);
+  await home.run(20_000);
+  await home.reboot();
+  await home.add("away", { kind: "switch", virtual: true });
+  await home.addRule("cool", { while: { device: "away", is: "off" }, keep: [{ device: name, value: "on" }] });
+  expect(await laterStates()).toEqual([false, true]);
+  await home.crash();
+  expect(await laterStates()).toEqual([false, true]);
+});
+
 describe("a cooler on a plug", () => {
   async function afterFlicker() {
     const cooler = await running(PLUG);

@@ -370,6 +370,14 @@ describe("an output that is kept across a restart", () => {
     expect(home.board.valueAt(LAMP)).toBe(0);
   });
 
+  it("rests for its thermostat's whole minOff if it goes off while the peer is starting", async () => {
+    const resting = rule({ thermostat: { ...thermostat, minOffSeconds: 20 } });
+    const home = await homeAfter([reads(15), resting, pass(30)]);
+    home.pinsDelayMs = 10_000;
+    // The guard gives up after 90 s.
+    expect(await edgesWith(home, pass(85))).toEqual(["18 off at 90 s", "18 on at 115 s"]);
+  });
+
   it.each([0, 10])("gives a door one pulse of its full length if no peer runs for %i s", async (seconds) => {
     const door: DeviceSettings = {
       kind: "cover",

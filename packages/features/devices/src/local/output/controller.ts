@@ -302,7 +302,7 @@ export class OutputController implements Controller {
     if (this.#guard.isAdopted) return this.#takeOver(held);
     await abortable(this.#components.snapshots.inheritance.refresh(), this.#components.shutdown);
     const offForMs = this.#intent.thermostat ? 0 : restBeforeStartMs(this.#components, this.#record);
-    if (offForMs > 0) this.#pin.switchedMs = this.#components.clock.monotonic() - offForMs;
+    if (held.remote === undefined) this.#pin.switchedMs = this.#components.clock.monotonic() - offForMs;
     const settings = this.#adoption.settingsForRestoring;
     const position = this.#restorer.begin({ ...this.#record, settings });
     const cause = isOn(position) ? ({ changedBy: { type: "restart" } } as const) : {};

@@ -98,11 +98,16 @@ function dependsOnTime({ settings }: DeviceRecord, saved: SavedOutput): boolean 
   );
 }
 
-/** How long a cooler is known to have been off before this peer started. A boot resets the header's pins, but no expander or plug. */
+/**
+ * How long a cooler is known to have been off when its driver starts. A boot resets the header's pins, but no expander or plug.
+ * Without a boot, the output guard may have kept a pin on until now.
+ */
 export function restBeforeStartMs(
   { machineTime, saved }: Pick<DriverComponents, "machineTime" | "saved">,
   { id, settings }: DeviceRecord,
 ): number {
+  // An output that starts off does not save at each start, so it may have run since the boot.
+  if (afterRestartOf(settings) === "off") return 0;
   const isOnHeader = settings.gpio !== undefined && settings.expander === undefined;
   const { bootId = machineTime.bootId } = saved.get(id).output?.at ?? {};
   return settings.class === "cooler" && isOnHeader && bootId !== machineTime.bootId

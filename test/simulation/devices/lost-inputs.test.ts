@@ -156,6 +156,25 @@ it("switches off what a person has switched on if the rule has onStale: off", as
   expect(await valuesAt(home, "unplugged")).toEqual([0]);
 });
 
+describe("a rule with onStale: on that fires on the reading that brings its input back", () => {
+  it("toggles an output on that a block has kept off until that reading", async () => {
+    const home = await homeWith({ while: { device: "air", below: 25 }, block: ["load"] });
+    await home.addRule("toggling", { when, actions: [{ ...on, value: "toggle" }], onStale: "on" });
+    expect(await valuesAt(home, "unplugged", 30)).toEqual([0, 1]);
+  });
+
+  it("gives a thermostat a lasting target, as at any other firing", async () => {
+    const home = await homeWith(keepOff);
+    await home.add("heater", { kind: "switch", gpio: 17 });
+    await home.add("room", { kind: "sensor", source: "api", unit: "°C" });
+    await home.add("climate", { kind: "thermostat", sensor: "room", heat: "heater", target: 20 });
+    await home.addRule("saving", { when, actions: [{ ...on, device: "climate", value: 16 }], onStale: "on" });
+    await valuesAt(home, "unplugged", 30);
+    const { until, values } = await home.state("climate");
+    expect([values["target"], until]).toEqual([16, undefined]);
+  });
+});
+
 describe("onStale: on with a formula that has no value", () => {
   const curve: Body = {
     while: hot,

@@ -345,6 +345,8 @@ export class TriggeredRule implements RunningRule {
     const truth = this.condition === undefined ? true : this.condition.evaluate();
     this.#wasSkipped = truth !== true;
     if (truth === true) {
+      // This value may have brought the input back. A toggle or a target must not be judged against the fallback then.
+      if (this.#phase === "lost" && this.#inputProblem === undefined) this.#demand("idle");
       if (firing === RESTORING) this.#restore();
       else if (firing.only !== undefined) this.#moveLate(firing.only);
       else this.#fire(firing);
@@ -462,8 +464,7 @@ export class TriggeredRule implements RunningRule {
   }
 
   /** Sends the current demands to the outputs' controllers. */
-  #demand(): void {
-    const phase = this.#phaseNow();
+  #demand(phase = this.#phaseNow()): void {
     this.#components.onProgress();
     // A fallback that is sent again would begin anew, and override the commands since.
     if (phase === this.#phase) return;

@@ -240,6 +240,16 @@ describe("after a boot without the time", () => {
     home.confirmTime();
     expect([await onAfter(home, 4), await onAfter(home, 1)]).toEqual(["", "lawn"]);
   });
+
+  it("a rain delay that was over does not begin again", async () => {
+    const home = await triggered({ ...runOn, keep: [{ device: "lawn", value: "off" }] });
+    await home.addRule("dry", { while: { not: closed }, keep: [{ device: "lawn", value: "on" }] });
+    await home.setContact(DOOR, "open");
+    expect(await onAfter(home, 21)).toBe("lawn");
+    home.isClockSet = false;
+    await interrupt(home, "power cut");
+    expect(await onAfter(home, 0)).toBe("lawn");
+  });
 });
 
 it.each([

@@ -7,7 +7,7 @@ import { pausedBy } from "../engine/pauses.ts";
 import { type Devices, firstStepsOf, switchedOffBy } from "../engine/sequence.ts";
 import { type Duration, listOrNone, type RuleSnapshot } from "../engine/snapshot.ts";
 
-/** The state needed after a boot. A time that has run out is left out, so that its end costs no write. */
+/** The state needed after a boot. A time that has run out is left out, so that its end need not be written. */
 export function withTimers(snapshot: RuleSnapshot, nowMs: number): RuleSnapshot {
   const { held, offDelay, pendingOff, progress, run, wasFalse } = snapshot;
   const isUnderWay = (progress?.next ?? progress?.paused) !== undefined || endOf(progress?.effects) > nowMs;

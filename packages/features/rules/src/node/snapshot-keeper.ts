@@ -187,10 +187,16 @@ export class SnapshotKeeper {
     return this.#components.devices.handOver.classOf(started) === "hazardous";
   }
 
+  #keepsOff(outputs: readonly string[] = []): boolean {
+    return this.#share.keep?.some(({ device, value }) => isOff(value) && outputs.includes(device)) === true;
+  }
+
   #isWritten(snapshot: RuleSnapshot): boolean {
     // The end of a watering is saved, or the next power cut would seem to have interrupted it.
     const hasEnded = snapshot.progress === undefined && this.#written.progress !== undefined;
     if (hasEnded && this.#startsHazardousOutput) return false;
+    // So is the end of a delay that keeps something off, which a boot without the time would run again in full.
+    if (snapshot.offDelay === undefined && this.#keepsOff(this.#written.offDelay?.outputs)) return false;
     return textOf(snapshot) === textOf(withTimers(this.#written, this.#components.clock.monotonic()));
   }
 

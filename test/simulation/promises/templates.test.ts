@@ -424,9 +424,20 @@ it("a template gives each node its own output on MQTT, and all of them one input
     }
   }));
 
+it.each([
+  ["block[0]", { name: "r", while: { device: "wish", is: "off" }, block: ["plug"] }],
+  ["thermostat.output", { name: "r", thermostat: { sensor: "air", output: "plug", target: 20 } }],
+])("a template is not saved if %s of its rule is an output on MQTT without a timer", (field, rule) =>
+  inLab(async () => {
+    const devices = [wish, heating[0], { ...plug, mqtt: { zigbee2mqtt: "{node}_plug" } }];
+    await expect(save({ devices, rules: [rule] })).rejects.toThrow(`rules[0].${field}: plug has no timer`);
+    await expectNodes();
+  }),
+);
+
 const copying = { name: "copy", when: whenWished, actions: [{ type: "job", job: "copy" }] };
 
-it("a template's rule runs a job on another node, also after another save of the template", () =>
+it("a template's rule runs a job from a node among its jobNodes only, also after another save", () =>
   inLab(async () => {
     await expect(save({ devices: [wish], rules: [copying] })).rejects.toThrow("rules[0].actions[0].job");
     const placement = { kind: "nodes", nodes: [home.first.id] };
@@ -436,6 +447,17 @@ it("a template's rule runs a job on another node, also after another save of the
       schedule: { cron: "@yearly" },
       placement,
     });
+    const press = async () => {
+      for (const value of ["on", "off"]) await home.send("POST devices/pi-b-wish/state", { value });
+    };
+    await save({ devices: [wish], rules: [copying] });
+    await expectNodes({ state: "applied", problem: expect.stringContaining("jobNodes") });
+    await press();
+    await home.until(async () =>
+      expect(JSON.stringify(await home.send("GET rules/pi-b-copy"))).toContain(
+        "pi-b is not among the jobNodes",
+      ),
+    );
     const run = { node: home.first.id, state: "succeeded" };
     for (const [devices, items] of [
       [[wish], [run]],
@@ -444,9 +466,9 @@ it("a template's rule runs a job on another node, also after another save of the
         [run, run],
       ],
     ]) {
-      await save({ devices, rules: [copying] });
+      await save({ devices, rules: [copying], jobNodes: [home.shed.id] });
       await expectNodes({ state: "applied" });
-      for (const value of ["on", "off"]) await home.send("POST devices/pi-b-wish/state", { value });
+      await press();
       await home.slowly(
         home.until(async () => expect(await home.send("GET jobs/copy/runs")).toMatchObject({ items })),
       );

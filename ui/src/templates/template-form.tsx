@@ -2,7 +2,7 @@ import { type Device, listDevices } from "@pi-controller/devices/contract";
 import { listRules, type Rule, specOf } from "@pi-controller/rules/contract";
 import { type Labels, toLabelValue } from "@pi-controller/schema";
 import * as contract from "@pi-controller/templates/contract";
-import { droppedEntries, type Entry, type Template } from "@pi-controller/templates/contract";
+import { droppedEntries, type Entry, jobsOf, type Template } from "@pi-controller/templates/contract";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -25,6 +25,7 @@ export const templateResource = resourceOf({
     rows: template === undefined ? addRow([]) : rowsOf(template.labels),
     devices: template?.devices ?? [],
     rules: template?.rules ?? [],
+    jobNodes: template?.jobNodes ?? [],
   }),
   mayEdit: ({ isDeleted }) => isDeleted !== true,
   useForm({ change, draft, field, row: template }) {
@@ -37,12 +38,13 @@ export const templateResource = resourceOf({
     const removed = droppedEntries(template, entries);
     const prune = removed.length > 0;
     const labels = labelsOf(draft.rows);
+    const { jobNodes } = draft;
     return {
       manual: "guides/templates",
       action: prune ? "Save and delete" : "Save template",
       danger: prune,
       disabled: repeatedKeys(draft.rows).length > 0,
-      input: { name: draft.name.trim(), labels, ...entries, prune },
+      input: { name: draft.name.trim(), labels, ...entries, ...(jobNodes.length > 0 && { jobNodes }), prune },
       fields: (
         <>
           {template === undefined && <Field label="Name" {...field("name")} placeholder="bench" autoFocus />}
@@ -54,6 +56,9 @@ export const templateResource = resourceOf({
           <Targets labels={labels} template={template} />
           <EntryList legend="Devices" entries={draft.devices} onChange={(devices) => change({ devices })} />
           <EntryList legend="Rules" entries={draft.rules} onChange={(rules) => change({ rules })} />
+          {jobsOf(entries).length + jobNodes.length > 0 && (
+            <JobNodes labels={labels} chosen={jobNodes} onChange={(jobNodes) => change({ jobNodes })} />
+          )}
           {prune && <p class="notice">Saving deletes {removed.join(", ")} on every node of this template.</p>}
           {copying.fields}
         </>
@@ -73,12 +78,9 @@ export const templateResource = resourceOf({
 /** Any member can write a node's labels, and saving signs those that nobody has signed. So the user has to see the nodes first. */
 function Targets({ labels, template }: { readonly labels: Labels; readonly template: Template | undefined }) {
   const all = useNodes();
-  const wanted = Object.entries(labels);
-  if (wanted.length === 0 || all.length === 0) return null;
+  if (Object.keys(labels).length === 0 || all.length === 0) return null;
   const names = all
-    .filter((node) =>
-      wanted.every(([key, text]) => [text, toLabelValue(text)].some((each) => each === node.labels[key])),
-    )
+    .filter((node) => hasLabels(node.labels, labels))
     .map(({ name }) => name)
     .toSorted((one, other) => one.localeCompare(other, "en", { numeric: true }));
   const leaving = (template?.nodes ?? []).map(({ name }) => name).filter((name) => !names.includes(name));
@@ -89,6 +91,33 @@ function Targets({ labels, template }: { readonly labels: Labels; readonly templ
         : `Saving confirms that it is for ${names.join(", ")}.`}
       {leaving.length > 0 && ` It is no longer for ${leaving.join(", ")}.`}
     </p>
+  );
+}
+
+function hasLabels(given: Labels, wanted: Labels): boolean {
+  return Object.entries(wanted).every(([key, text]) =>
+    [text, toLabelValue(text)].some((each) => each === given[key]),
+  );
+}
+
+interface JobNodesProperties {
+  readonly labels: Labels;
+  readonly chosen: readonly string[];
+  readonly onChange: (chosen: string[]) => void;
+}
+
+/** No node is ticked for its labels, because any member can write those. */
+function JobNodes({ chosen, labels, onChange }: JobNodesProperties) {
+  const nodes = useNodes().filter((node) => hasLabels(node.labels, labels) || chosen.includes(node.id));
+  return (
+    <fieldset class="stack">
+      <legend>Nodes that may trigger its jobs (jobNodes)</legend>
+      {nodes.map(({ id, name }) => (
+        <Checkbox key={id} value={chosen.includes(id)} onChange={() => onChange([...toggledIn(chosen, id)])}>
+          {name}
+        </Checkbox>
+      ))}
+    </fieldset>
   );
 }
 

@@ -17,7 +17,7 @@ import { fieldError, type NodeView } from "@pi-controller/schema";
 import { ENTRY_KINDS, type TemplateSpec } from "@pi-controller/templates/contract";
 import { type JobActionCheck, jobActionCheck } from "./check-job-actions.ts";
 import { locationInMesh } from "./declared.ts";
-import { deletedDevices, type Plan } from "./plan.ts";
+import { deletedDevices, itemsToCheck, type Plan } from "./plan.ts";
 import { type PlannedDevice, plannedDevice } from "./planned-device.ts";
 import type { Place, Problems } from "./problems.ts";
 import type { FileItem } from "./read-home.ts";
@@ -50,8 +50,8 @@ export async function checkTemplates(
   planned: readonly PlannedDevice[],
 ): Promise<void> {
   const { mesh, meshTimeZone, problems } = components;
-  const { saves } = plan.of(templates);
-  if (saves.every(({ spec }) => spec.devices.length + spec.rules.length === 0)) return;
+  const items = itemsToCheck(plan, templates);
+  if (items.every(({ spec }) => spec.devices.length + spec.rules.length === 0)) return;
   const decided = new Set([...planned.map(({ name }) => name), ...deletedDevices(plan)]);
   const others = (await mesh.call(listDevices, {})).items
     .filter(({ name }) => !decided.has(name))
@@ -59,17 +59,17 @@ export async function checkTemplates(
   const timeZone = plan.timeZone?.after ?? meshTimeZone;
   const hasLocation = (plan.location ?? (await locationInMesh(mesh))) !== undefined;
   const checkJobActions = jobActionCheck(mesh, problems, plan);
-  for (const save of saves) {
-    if (!hasUniqueNames(problems, save)) continue;
-    const sequences = save.spec.rules
+  for (const template of items) {
+    if (!hasUniqueNames(problems, template)) continue;
+    const sequences = template.spec.rules
       .filter((rule) => rule["kind"] === "sequence")
       .map(({ name }) => ({ ...sequencePlan({ name }), name, node }));
-    const hiding = [...save.spec.devices, ...sequences].map(({ name }) => name);
+    const hiding = [...template.spec.devices, ...sequences].map(({ name }) => name);
     const shared = [...planned, ...others].filter(({ name }) => !hiding.includes(name));
-    const own = await checkDevices(components, save, shared);
+    const own = await checkDevices(components, template, shared);
     // Rules would report every faulty device as missing.
-    if (own.length < save.spec.devices.length) continue;
-    await checkRules(components, save, [...sequences, ...own], {
+    if (own.length < template.spec.devices.length) continue;
+    await checkRules(components, template, [...sequences, ...own], {
       checkJobActions,
       shared,
       timeZone,

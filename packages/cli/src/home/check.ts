@@ -14,7 +14,7 @@ import { checkPins } from "./check-pins.ts";
 import { checkTemplates } from "./check-templates.ts";
 import { checkViews } from "./check-views.ts";
 import { locationInMesh, views } from "./declared.ts";
-import { deletedDevices, type Plan, resultOf } from "./plan.ts";
+import { deletedDevices, itemsToCheck, type Plan, resultOf } from "./plan.ts";
 import {
   devicesOfRules,
   type PlannedDevice,
@@ -239,12 +239,7 @@ async function checkRules(
   problems.throwIfAny();
   const checkJobActions = jobActionCheck(mesh, problems, plan);
   const all = resultOf(plan.of(rules)).map(({ spec }) => spec);
-  const { saves, unchanged } = plan.of(rules);
-  // A rule that was broken before must not stop an exported file from being applied, unless devices or jobs change.
-  const isAffected = [devices, jobs].some(
-    (section) => plan.of<Item>(section).deletions.length + plan.of<Item>(section).saves.length > 0,
-  );
-  for (const item of isAffected ? [...saves, ...unchanged] : saves) {
+  for (const item of itemsToCheck(plan, rules)) {
     const { spec } = item;
     await problems.attempt(item, async () => {
       await checkFormulas(known.devices, spec);

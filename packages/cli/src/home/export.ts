@@ -98,7 +98,7 @@ function withoutDefaults({ schema }: Section, item: object): object {
   );
 }
 
-/** Nodes are in `node`, `backupNode`, `when.node`, `actions[].nodes`, `overrides[].node`, `nodes[].node` and `placement.nodes`. Elsewhere, as in a job's `env`, an id is just text. */
+/** Nodes are in `node`, `backupNode`, `jobNodes`, `when.node`, `actions[].nodes`, `overrides[].node`, `nodes[].node` and `placement.nodes`. Elsewhere, as in a job's `env`, an id is just text. */
 function withNodeNames(item: object, names: ReadonlyMap<string, string>): object {
   const nameOf = (id: string): string => names.get(id) ?? id;
   const named = (node: object | string) =>
@@ -107,7 +107,7 @@ function withNodeNames(item: object, names: ReadonlyMap<string, string>): object
     if (key === "node" || key === "backupNode") return [key, nameOf(value as string)];
     if (key === "orWhen" || key === "actions" || key === "overrides")
       return [key, (value as object[]).map((part) => withNodeNames(part, names))];
-    if (key === "nodes") return [key, (value as (object | string)[]).map(named)];
+    if (key === "nodes" || key === "jobNodes") return [key, (value as (object | string)[]).map(named)];
     return [key, key === "when" || key === "placement" ? withNodeNames(value as object, names) : value];
   });
   return Object.fromEntries(entries) as object;

@@ -13,7 +13,7 @@ import type { Place, Problems } from "./problems.ts";
 import type { FileItem, HomeFile } from "./read-home.ts";
 import { type Item, isSingle, type Section } from "./section.ts";
 import type { Save, SectionPlan } from "./section-plan.ts";
-import { devices, isSequence, rules, sections } from "./sections.ts";
+import { devices, isSequence, jobs, rules, sections } from "./sections.ts";
 
 export interface Plan {
   /** Set if the file changes the mesh's time zone. */
@@ -124,6 +124,21 @@ export function deletedDevices(plan: Pick<Plan, "of">): string[] {
   return [...plan.of(devices).deletions, ...plan.of(rules).deletions.filter(isSequence)].map(
     ({ name }) => name,
   );
+}
+
+/** The rules or templates of the file to check. One that was broken before must not stop an export from being applied, unless what it uses may change. */
+export function itemsToCheck<Spec extends Item>(
+  plan: Plan,
+  section: Section<Spec>,
+): readonly FileItem<Spec>[] {
+  const { saves, unchanged } = plan.of(section);
+  const changes = [
+    plan.of(devices).saves,
+    deletedDevices(plan),
+    plan.of(jobs).saves,
+    plan.of(jobs).deletions,
+  ];
+  return changes.some(({ length }) => length > 0) ? [...saves, ...unchanged] : saves;
 }
 
 /** A view loses a deleted device, so it must be saved again if the file still has that name in it. */

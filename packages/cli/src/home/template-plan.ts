@@ -4,6 +4,7 @@ import { type Labels, MeshError, type NodeView } from "@pi-controller/schema";
 import {
   droppedEntries,
   inLabelSyntax,
+  isDeniedJobs,
   selectorText,
   setTemplate,
   type TemplateNode,
@@ -66,6 +67,11 @@ export async function templateEffects(
         : `${name} (unsigned, you confirm ${confirms.join(", ")})`;
     };
     if (future.length > 0) lines.push(`Nodes of template ${spec.name}: ${future.map(label).join(", ")}`);
+    const denied = nodes.filter(({ id, name }) => future.includes(name) && isDeniedJobs(spec, id));
+    if (denied.length > 0)
+      lines.push(
+        `Warning: the rules of template ${spec.name} cannot trigger jobs on ${denied.map(({ name }) => name).join(", ")}. Check those nodes, and add them to its jobNodes.`,
+      );
     const leaving = followers.map(({ name }) => name).filter((name) => !future.includes(name));
     if (leaving.length > 0)
       lines.push(

@@ -4,6 +4,7 @@ import { fieldError, MeshError } from "@pi-controller/schema";
 import type { TemplateSpec } from "@pi-controller/templates/contract";
 import { describe, expect, it } from "vitest";
 import { type ApplyOptions, applyHome } from "./apply.ts";
+import { exportHome } from "./export.ts";
 import { createMesh, nodes } from "./testing/test-mesh.ts";
 
 const LAMP = "      - { name: lamp, kind: switch, gpio: 23 }\n";
@@ -57,7 +58,7 @@ function createLab(refusal?: MeshError) {
     await applyHome({ env: {}, mesh, terminal }, { name: "home.yaml", text }, all);
     return [...printed, ...notes].join("");
   }
-  return { apply, rights, writes, devices: () => saved.get("bench")?.devices.map(({ name }) => name) };
+  return { apply, mesh, rights, writes, devices: () => saved.get("bench")?.devices.map(({ name }) => name) };
 }
 
 async function planOf(text: string, options: Partial<ApplyOptions> = {}): Promise<string> {
@@ -134,6 +135,40 @@ it("names the entries that an edit of a template changes", async () => {
   );
 });
 
+describe("a template whose rule runs a job", () => {
+  const JOBS = 'jobs:\n  - { name: copy, command: [sync], schedule: { cron: "@yearly", timeZone: UTC } }\n';
+  const COPYING = `${HOME}      - { name: copy, when: { type: change, device: door }, actions: [{ type: job, job: copy }] }
+    jobNodes: [pi-a]
+${JOBS}`;
+
+  it("has its jobNodes in the plan, and a warning about its other nodes", async () => {
+    const plan = await planOf(COPYING);
+    expect(plan).toContain("  jobNodes: (none) -> [pi-a]\n");
+    expect(plan).toContain("Warning: the rules of template bench cannot trigger jobs on pi-b.");
+  });
+
+  it("is exported with the names of its jobNodes", async () => {
+    const { apply, mesh } = createLab();
+    await apply(COPYING);
+    expect(await exportHome(mesh)).toContain("jobNodes: [pi-a]\n");
+    expect(await apply(COPYING, { dryRun: true })).not.toContain("update template");
+  });
+
+  it.each([
+    ["job", JOBS, "jobs: []", "rule copy: actions[0].job: there is no scheduled job named copy"],
+    ["device", /^devices:\n.*/, "devices: []", "rule night: while.device"],
+  ])(
+    "keeps --prune from deleting a %s that it uses, even if it is unchanged",
+    async (_, used, pruned, problem) => {
+      const { apply, writes } = createLab();
+      await apply(COPYING);
+      writes.length = 0;
+      await expect(apply(COPYING.replace(used, pruned), { prune: true, yes: true })).rejects.toThrow(problem);
+      expect(writes).toEqual([]);
+    },
+  );
+});
+
 describe("a faulty template changes nothing", () => {
   it.each([
     ["device: closed", "device: shut", /line 12: template bench: rule night: while.device: .*shut/],
@@ -145,6 +180,11 @@ describe("a faulty template changes nothing", () => {
       "while: { device: closed, is: on }\n        block: [iron]",
       "when: { type: change, device: door }\n        actions: [{ type: job, job: copy }]",
       /rule night: actions\[0\].job: there is no scheduled job named copy/,
+    ],
+    [
+      "gpio: 22",
+      "mqtt: { zigbee2mqtt: '{node}_iron' }",
+      /line 13: template bench: rule night: block\[0\]: iron has no timer/,
     ],
     ["is: on", "is: banana", /line 12: template bench: rule night: while.is/],
     ["gpio: 22", "gpio: 23", /line 9: template bench: device iron: gpio: GPIO23 is used by the device lamp/],

@@ -34,7 +34,13 @@ export const templates: Section<TemplateSpec> = {
   load: async (mesh) =>
     (await templatesOf(mesh))
       .filter(({ isDeleted }) => isDeleted === undefined)
-      .map(({ devices, labels, name, rules }) => ({ name, labels, devices, rules })),
+      .map(({ devices, jobNodes, labels, name, rules }) => ({
+        name,
+        labels,
+        devices,
+        rules,
+        ...(jobNodes && { jobNodes }),
+      })),
   unfinished: async (mesh) =>
     (await templatesOf(mesh))
       .filter(({ nodes }) => nodes.some(({ state }) => state === "unsigned"))
@@ -55,8 +61,10 @@ export function requestFor(
 /** Entries are matched by name, because their positions mean nothing. */
 function changeLines(spec: TemplateSpec, before: TemplateSpec | undefined): string[] {
   const isRelabelled = before !== undefined && !isDeepStrictEqual(before.labels, spec.labels);
+  const hasOtherJobNodes = !isDeepStrictEqual(before?.jobNodes, spec.jobNodes);
   return [
     ...(isRelabelled ? [`labels: ${selectorText(before.labels)} -> ${selectorText(spec.labels)}`] : []),
+    ...(hasOtherJobNodes ? [`jobNodes: ${valueText(before?.jobNodes)} -> ${valueText(spec.jobNodes)}`] : []),
     ...ENTRY_KINDS.flatMap(([kind, noun]) => entryLines(noun, before?.[kind] ?? [], spec[kind])),
   ];
 }

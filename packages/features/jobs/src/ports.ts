@@ -128,7 +128,7 @@ export interface TextsPort {
 }
 
 /**
- * Tells whether a signature is that of a node template, which lets the template's nodes trigger the schedules that its rules run.
+ * Tells whether a signature is that of a node template, which lets the nodes that it names trigger the schedules that its rules run.
  *
  * @returns the digest that the signature must cover; undefined if it is not a template's
  * @throws MeshError PERMISSION_DENIED if the template does not cover this job and node

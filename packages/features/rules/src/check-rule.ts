@@ -9,7 +9,7 @@ import {
   regulatedBy,
   timerRefusalOf,
 } from "@pi-controller/device-model";
-import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
+import { type FieldProblem, fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { blockDeviceProblems, blockFormProblems } from "./check-block.ts";
 import {
   channelProblems,
@@ -105,14 +105,7 @@ export async function checkFailsSafe(
   spec: RuleSpec,
   before: RuleSpec | undefined,
 ): Promise<void> {
-  const guardedBy = (rule: RuleSpec) => [
-    ...(rule.thermostat ? [{ field: "thermostat.output", device: rule.thermostat.output }] : []),
-    ...blocksOf(rule).map(({ device }, index) => ({ field: `block[${index}]`, device })),
-  ];
-  const known = before === undefined ? [] : guardedBy(before).map(({ device }) => device);
-  const fields = guardedBy(spec)
-    .filter(({ device }) => devices.get(device)?.lacksTimer === true && !known.includes(device))
-    .map(({ device, field }) => ({ field, message: timerRefusalOf(device) }));
+  const fields = timerProblems(devices, spec, before);
   const heaterOf = (rule?: RuleSpec) =>
     rule?.thermostat?.mode === "heat" ? rule.thermostat.output : undefined;
   const heater = heaterOf(spec);
@@ -121,6 +114,17 @@ export async function checkFailsSafe(
   if (message !== undefined) fields.push({ field: "thermostat.output", message });
   if (fields.length > 0)
     throw new MeshError("INVALID_ARGUMENT", `Invalid rule: ${problemText(fields)}`, { fields });
+}
+
+function timerProblems(devices: Pick<Devices, "get">, spec: RuleSpec, before?: RuleSpec): FieldProblem[] {
+  const guardedBy = (rule: RuleSpec) => [
+    ...(rule.thermostat ? [{ field: "thermostat.output", device: rule.thermostat.output }] : []),
+    ...blocksOf(rule).map(({ device }, index) => ({ field: `block[${index}]`, device })),
+  ];
+  const known = before === undefined ? [] : guardedBy(before).map(({ device }) => device);
+  return guardedBy(spec)
+    .filter(({ device }) => devices.get(device)?.lacksTimer === true && !known.includes(device))
+    .map(({ device, field }) => ({ field, message: timerRefusalOf(device) }));
 }
 
 /** @throws MeshError INVALID_ARGUMENT for a rule that cannot run on each node by itself */
@@ -136,6 +140,8 @@ export function checkTemplateRule(spec: RuleSpec, own: readonly DeviceInfo[]): v
   const foreign = outputsOf(spec).find((name) => !isOwn(name));
   if (foreign !== undefined) throw invalid("", `it can set only the template's devices, and not ${foreign}`);
   if (!devicesOf(spec).some(isOwn)) throw invalid("", "it must use one of the template's devices");
+  const [untimed] = timerProblems({ get: (name) => own.find((device) => device.name === name) }, spec);
+  if (untimed !== undefined) throw invalid(untimed.field, untimed.message);
 }
 
 function* formProblems(components: Components, spec: RuleSpec): Problems {

@@ -11,7 +11,7 @@ export type { TemplatesPorts } from "./ports.ts";
 
 export interface TemplatesFeature extends Feature, Pick<Follower, "catchUp" | "prepare"> {
   specs(): contract.TemplateSpec[];
-  /** The signature of a template's latest version, with which its rules run jobs. */
+  /** The signature of a template's latest version, with which its rules run jobs. A rule's own copy is behind until a pass renews it. */
   grantOf(template: string): Promise<string | undefined>;
   /** See `grantedDigest`. */
   grantedDigest(claim: JobClaim): string | undefined;
@@ -35,7 +35,6 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
     specs: () => store.all().map(({ spec }) => spec),
     async grantOf(template) {
       await store.log.adopt();
-      await ports.labels.adopt();
       return store.latestOf(template)?.signature;
     },
     grantedDigest: (claim) => grantedDigest(components, store, claim),

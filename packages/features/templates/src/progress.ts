@@ -4,6 +4,7 @@ import type { Problem } from "@pi-controller/feature/problems";
 import type { NodeId } from "@pi-controller/schema";
 import {
   inLabelSyntax,
+  isDeniedJobs,
   labelText,
   type Template,
   type TemplateNode,
@@ -28,6 +29,7 @@ const UNSIGNED = {
   state: "unsigned",
   problem: "No user has signed the last change of its labels. Check them, and save the template again",
 } as const;
+const DENIED_JOBS = "Its rules may not trigger jobs. Check the node, and add it to the template's jobNodes";
 
 export function viewOf(
   { documents, labels, nodes }: Pick<TemplatesComponents, "documents" | "labels" | "nodes">,
@@ -45,11 +47,21 @@ export function viewOf(
       confirms.length === 0
         ? state
         : { ...(state.state === "unsigned" ? { state: "pending" as const } : state), confirms };
-    const view = { node, name: nodes.nameOf(node), ...outcome, devices: [], rules: [], ...instances };
+    const denial = hasLabels && isDeniedJobs(spec, node) && { problem: DENIED_JOBS };
+    const view = {
+      node,
+      name: nodes.nameOf(node),
+      ...denial,
+      ...outcome,
+      devices: [],
+      rules: [],
+      ...instances,
+    };
     return [view.state === "applied" && view.edited !== undefined ? { ...view, state: "edited" } : view];
   });
   return {
     ...(spec ?? { name, labels: {}, devices: [], rules: [] }),
+    ...(spec?.jobNodes && { jobNodes: spec.jobNodes.filter((node) => nodes.all().includes(node)) }),
     nodes: entries.sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true })),
   };
 }
@@ -67,21 +79,46 @@ function stateOf(
 
 /** One for the whole template, because one save confirms the labels of all its nodes. */
 export function labelProblemsOf({ name, nodes }: Template): Problem[] {
-  const unsigned = nodes.filter(({ state }) => state === "unsigned").map((node) => node.name);
+  const unsigned = nodes.filter(({ state }) => state === "unsigned");
   if (unsigned.length === 0) return [];
-  const others = unsigned.length - MAX_NAMED_NODES;
-  const named = [...unsigned.slice(0, MAX_NAMED_NODES), ...(others > 0 ? [`and ${others} more`] : [])];
   return [
     {
+      ...warningAbout(name),
       key: `node template labels ${name}`,
-      severity: "warning",
       title: `The template ${name} ignores the labels of some nodes`,
-      text: `No user has signed the last change of the labels of ${named.join(", ")}.`,
+      text: `No user has signed the last change of the labels of ${namesText(unsigned)}.`,
       remedy: "Check those labels, and save the template again.",
-      page: "templates",
-      manual: "guides/templates",
-      right: { verb: "get", resource: "node-templates", name },
-      isMeshWide: true,
     },
   ];
+}
+
+/** A node that has another problem with the template is left out, because its labels may be forged. */
+export function jobProblemsOf({ name, nodes }: Template): Problem[] {
+  const denied = nodes.filter(({ problem }) => problem === DENIED_JOBS);
+  if (denied.length === 0) return [];
+  return [
+    {
+      ...warningAbout(name),
+      key: `node template jobs ${name}`,
+      title: `The template ${name} cannot trigger its jobs on some nodes`,
+      text: `Its rules run jobs, but its jobNodes leave out ${namesText(denied)}.`,
+      remedy: "Check those nodes, and add them to the template's jobNodes.",
+    },
+  ];
+}
+
+function warningAbout(name: string) {
+  return {
+    severity: "warning",
+    page: "templates",
+    manual: "guides/templates",
+    right: { verb: "get", resource: "node-templates", name },
+    isMeshWide: true,
+  } as const;
+}
+
+function namesText(nodes: readonly TemplateNode[]): string {
+  const others = nodes.length - MAX_NAMED_NODES;
+  const named = nodes.slice(0, MAX_NAMED_NODES).map(({ name }) => name);
+  return [...named, ...(others > 0 ? [`and ${others} more`] : [])].join(", ");
 }

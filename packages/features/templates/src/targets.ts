@@ -23,7 +23,7 @@ export function isListed(selector: Labels, { listed }: NodeLabels): boolean {
 }
 
 /** Whether a user or the node's card has given it all the labels. */
-export function isVouchedFor(selector: Labels, node: NodeLabels): boolean {
+function isVouchedFor(selector: Labels, node: NodeLabels): boolean {
   return Object.entries(selector).every(([key, value]) => vouchedValue(node, key) === value);
 }
 

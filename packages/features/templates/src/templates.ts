@@ -19,7 +19,7 @@ import {
 import { Follower } from "./follower.ts";
 import { formerTemplates } from "./migrations/index.ts";
 import type { TemplatesComponents } from "./ports.ts";
-import { labelProblemsOf, viewOf } from "./progress.ts";
+import { jobProblemsOf, labelProblemsOf, viewOf } from "./progress.ts";
 import { instancesAt } from "./records.ts";
 import { type LabelChange, labelsToSign } from "./targets.ts";
 
@@ -87,7 +87,8 @@ export class Templates {
   }
 
   problems(): Problem[] {
-    return [...this.follower.onNodes.problems(), ...this.list().flatMap(labelProblemsOf)];
+    const own = this.list().flatMap((template) => [...labelProblemsOf(template), ...jobProblemsOf(template)]);
+    return [...this.follower.onNodes.problems(), ...own];
   }
 
   /** @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED, FAILED_PRECONDITION, RESOURCE_EXHAUSTED */
@@ -95,7 +96,11 @@ export class Templates {
     { dryRun, prune, ...request }: z.infer<typeof setTemplate.input>,
     call: CallContext,
   ): Promise<Template> {
-    const { name } = request;
+    const { jobNodes = [], name } = request;
+    // An undo or a restore may name nodes that have left since.
+    const stranger = jobNodes.findIndex((node) => !this.#components.nodes.all().includes(node));
+    if (stranger !== -1)
+      throw fieldError("Invalid template", `jobNodes[${stranger}]`, "must be a member of the mesh");
     const update = (before: TemplateSpec | undefined): TemplateSpec => {
       if (prune !== true) refuseDeletions(before, request);
       return request;

@@ -4,6 +4,7 @@ import {
   dnsLabelSchema,
   type Labels,
   labelsSchema,
+  type NodeId,
   nodeIdSchema,
   toLabelValue,
   typedLabelsSchema,
@@ -14,6 +15,9 @@ export const MAX_TEMPLATES = 20;
 export const MAX_TEMPLATE_ENTRIES = 40;
 /** Leaves 32 of a name's 63 characters for the node's name. */
 export const MAX_ENTRY_NAME_LENGTH = 30;
+
+/** With their ids, a template stays within its size. */
+const MAX_JOB_NODES = 250;
 
 const path = "/api/v2/node-templates";
 const name = dnsLabelSchema.describe("The template's name");
@@ -33,6 +37,11 @@ export const templateSpecSchema = z.strictObject({
     .describe("It is for every node that has all these labels"),
   devices: entries.describe("Devices with the fields of a new device, but without a node"),
   rules: entries.describe("Rules with the fields of a new rule. They set only the template's devices"),
+  jobNodes: z
+    .array(nodeIdSchema)
+    .max(MAX_JOB_NODES)
+    .optional()
+    .describe("The nodes on which its rules may trigger jobs. Labels do not give that right"),
 });
 export type TemplateSpec = z.infer<typeof templateSpecSchema>;
 
@@ -68,6 +77,8 @@ export const templateSchema = z.object({
   labels: z.record(z.string(), z.string()),
   devices: z.array(entrySchema),
   rules: z.array(entrySchema),
+  /** The nodes on which its rules may trigger jobs. Those that have left the mesh are not listed. */
+  jobNodes: z.array(nodeIdSchema).optional(),
   /** A deleted template is listed until all nodes have deleted what it has made. */
   isDeleted: z.literal(true).optional(),
   /** The nodes that have its labels, and those that still follow it. */
@@ -83,6 +94,7 @@ export const nodeTemplates = defineResource({
   limit: MAX_TEMPLATES,
   page: "templates",
   verbs: ["history", "undo"],
+  mapNodes: (spec, replace) => ({ ...spec, ...(spec.jobNodes && { jobNodes: spec.jobNodes.map(replace) }) }),
 });
 
 export const listTemplates = procedure({
@@ -137,6 +149,23 @@ export const deleteTemplate = procedure({
 /** Each of these rules is a device too, to which the other rules refer by its name. */
 export function sequencesOf({ rules }: Entries): string[] {
   return rules.filter((rule) => rule["kind"] === "sequence").map(({ name }) => name);
+}
+
+const enabledRuleSchema = z.object({
+  enabled: z.literal(true).optional(),
+  actions: z.array(z.object({ type: z.string(), job: z.string().optional() })),
+});
+
+/** The jobs that a template's enabled rules run. */
+export function jobsOf({ rules }: { readonly rules: readonly Entry[] }): string[] {
+  return rules
+    .flatMap((rule) => enabledRuleSchema.safeParse(rule).data?.actions ?? [])
+    .flatMap(({ job, type }) => (type === "job" && job !== undefined ? job : []));
+}
+
+/** Whether a template's rules run jobs, but may not do so on this node. */
+export function isDeniedJobs(template: Pick<TemplateSpec, "jobNodes" | "rules">, node: NodeId): boolean {
+  return jobsOf(template).length > 0 && template.jobNodes?.includes(node) !== true;
 }
 
 /** The entries whose instances nodes delete if `after` replaces `before`, such as `device led`. */

@@ -266,6 +266,15 @@ describe("an interlock", () => {
     expect(changes).toEqual([]);
   });
 
+  it("counts the maximum on time from the end of the dead time, also after a power cut", async () => {
+    const home = await shutter({ afterRestart: "last", deadTimeMs: 10_000, maxOnSeconds: 60 });
+    await home.set("up", "on");
+    await home.set("down", "on");
+    expect(await closedAfter(home, 9_000, 2_000)).toEqual(["", "down"]);
+    await home.reboot();
+    expect(await closedAfter(home, 58_000, 2_000)).toEqual(["down", ""]);
+  });
+
   it("holds a thermostat's output off while a command has the other on", async () => {
     const home = await shutter();
     await home.add("air", { kind: "sensor", chip: "bme280" });

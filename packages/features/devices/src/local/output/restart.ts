@@ -123,6 +123,8 @@ export class PositionSaver {
   readonly #id: string;
   #position: SavedPosition | undefined;
   #canWait = false;
+  /** Whether the saved command had yet to switch the output on, so that its maximum on-time was going to begin later. */
+  #isEarly = false;
 
   constructor(components: Components, { id }: DeviceRecord) {
     this.#components = components;
@@ -134,11 +136,17 @@ export class PositionSaver {
     const last = this.#position;
     const position = this.#toSave(intent, current, settings);
     if (position === undefined) return;
-    const isSame = last?.value === position.value && last.timedUntilMs === position.timedUntilMs;
+    const isSame =
+      last?.value === position.value &&
+      last.timedUntilMs === position.timedUntilMs &&
+      (!this.#isEarly || last.onSinceMs === position.onSinceMs);
+    const isWaiting = isOn(position) && intent.commands.latest?.isApplied === false;
+    this.#isEarly &&= isWaiting;
     const canWait = isRoutine(position, settings);
     if (isSame && last.pause?.untilMs === position.pause?.untilMs && (canWait || !this.#canWait)) return;
     this.#position = position;
     this.#canWait = canWait;
+    this.#isEarly = isWaiting && maxOnMsOf(settings) < Infinity;
     this.saved = this.#save(() => this.#position, canWait);
   }
 

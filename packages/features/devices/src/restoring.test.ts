@@ -1,4 +1,5 @@
 import type { BackupPart, PartComparison } from "@pi-controller/feature/backup";
+import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { expect, it } from "vitest";
 import { getDevice, operating, resetDevice } from "./contract/index.ts";
 import type { BlockingRule } from "./ports.ts";
@@ -100,6 +101,20 @@ it("keeps a switch waiting for its rule after the reset of an earlier trip", asy
   await restore(home, [{ ...lamp, protection: { rules: ["dry"], trip } }]);
   const { protection, warning } = await home.mesh.call(resetDevice, { name: "lamp" });
   expect([protection?.trip?.awaits, warning]).toEqual([["dry"], undefined]);
+});
+
+it("keeps a switch waiting for its rule when a newer copy of its card waits for another", async () => {
+  const home = await DeviceMesh.start();
+  await restore(home, [{ ...lamp, protection: { rules: ["dry"] } }]);
+  const trip = { cause: "lost-rule", text: "tripped", since: new Date(0).toISOString(), awaits: ["hot"] };
+  const [record] = home.mesh.node("a").documents.own.collection(devicesCollection).all();
+  const newer = [{ ...record, protection: { rules: [], trip } }];
+  const copy = { all: ({ name }: { name: string }) => (name === devicesCollection.name ? newer : []) };
+  await home.feature().oldCardPart?.applyNewerCopy?.(copy as unknown as NewerCopy);
+  const block = { targets: [{ device: "lamp" }], state: "clear", text: "rule hot", latches: false } as const;
+  home.directory().blocks.set("hot", block);
+  await home.run();
+  expect(home.state("lamp").protection?.trip?.awaits).toEqual(["dry", "hot"]);
 });
 
 it.each([true, undefined] as const)(

@@ -93,18 +93,19 @@ export class Protections {
   inherit({ id }: DeviceRecord, { rules, trip }: StoredProtection): void {
     const protection = this.#byId.get(id);
     if (trip !== undefined && trip.awaits === undefined) protection?.trip(trip);
-    protection?.awaitBlocks([...new Set([...rules, ...(trip?.awaits ?? trip?.thenAwaits ?? [])])]);
+    protection?.awaitBlocks([...rules, ...(trip?.awaits ?? trip?.thenAwaits ?? [])]);
   }
 
   /** Trips a device on an old card if it has tripped since the image was made, or has got a block that the card lacks. */
-  distrustCard({ id }: DeviceRecord, newer: StoredProtection): void {
+  distrustCard(record: DeviceRecord, newer: StoredProtection): void {
+    const { id } = record;
     const protection = this.#byId.get(id);
     // The rules may not have started yet.
     const known = [this.#components.definitions.protections.get(id), protection?.view].flatMap(
       (each) => each?.rules ?? [],
     );
     const lost = newer.rules.find((rule) => !known.includes(rule));
-    if (newer.trip !== undefined) protection?.trip(newer.trip);
+    if (newer.trip !== undefined) this.inherit(record, { rules: [], trip: newer.trip });
     else if (lost !== undefined) {
       const text = `tripped because its node started from an old card, on which the rule ${lost} does not protect it`;
       protection?.trip({ cause: "lost-rule", text });

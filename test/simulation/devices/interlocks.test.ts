@@ -275,6 +275,19 @@ describe("an interlock", () => {
     expect(await closedAfter(home, 58_000, 2_000)).toEqual(["down", ""]);
   });
 
+  it("writes nothing to the card when a rule repeats its command during the dead time", async () => {
+    const home = await shutter({ afterRestart: "last", deadTimeMs: 10_000, maxOnSeconds: 60 });
+    await home.set("up", "on");
+    await home.set("down", "on");
+    await home.run(2_000);
+    const { writes } = home.machine().statesFile;
+    for (let repeat = 0; repeat < 3; repeat++) {
+      byRule(home, "down", "on");
+      await home.run(2_000);
+    }
+    expect(home.machine().statesFile.writes).toBe(writes);
+  });
+
   it("holds a thermostat's output off while a command has the other on", async () => {
     const home = await shutter();
     await home.add("air", { kind: "sensor", chip: "bme280" });

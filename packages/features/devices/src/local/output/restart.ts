@@ -136,11 +136,11 @@ export class PositionSaver {
     const last = this.#position;
     const position = this.#toSave(intent, current, settings);
     if (position === undefined) return;
+    const isWaiting = isOn(position) && intent.commands.latest?.isApplied === false;
     const isSame =
       last?.value === position.value &&
       last.timedUntilMs === position.timedUntilMs &&
-      (!this.#isEarly || last.onSinceMs === position.onSinceMs);
-    const isWaiting = isOn(position) && intent.commands.latest?.isApplied === false;
+      (!this.#isEarly || isWaiting || last.onSinceMs === position.onSinceMs);
     this.#isEarly &&= isWaiting;
     const canWait = isRoutine(position, settings);
     if (isSame && last.pause?.untilMs === position.pause?.untilMs && (canWait || !this.#canWait)) return;

@@ -160,7 +160,7 @@ function createPower(
   return power;
 }
 
-/** Alerting polls every two seconds, which would be most of the cost of a week. A factor of 15 delays an alert by up to a minute. */
+/** Alerting polls every two seconds, which would be most of the cost of a week. A factor of 15 delays an alert by up to two minutes. */
 function withSlowTimers(clock: Clock, factor: number): Clock {
   return {
     now: () => clock.now(),

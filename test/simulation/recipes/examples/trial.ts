@@ -64,6 +64,7 @@ export class Trial {
   /** Starts the Pis, and applies the example at this time. @param lowPins the inputs that are connected to ground */
   async start(time: string, ...lowPins: number[]): Promise<void> {
     this.#house = new House(spring, at(time));
+    if (this.#text.includes("alert")) this.house.alertSlowdown = 1;
     this.board.chips.set("bme280", () => ({ temperature: this.celsius, humidity: 50, pressure: 1_013 }));
     this.board.chips.set("ds18b20", () => ({ temperature: this.celsius }));
     for (const gpio of lowPins) this.board.drive(gpio, "low");
@@ -126,6 +127,6 @@ export class Trial {
   }
 
   expectAlerts(title: string, times: readonly string[]): void {
-    expectTimes(this.house.alertTimes(title), times.map(at), 90 * SECOND_MS);
+    expectTimes(this.house.alertTimes(title), times.map(at), 15 * SECOND_MS);
   }
 }

@@ -94,3 +94,8 @@ export async function expectNothingPending(home: Home): Promise<void> {
   const all = [...items, ...unlisted, ...(await home.call(listRules, {})).items];
   expect([all.flatMap(({ pending }) => pending ?? []), await home.problems()]).toEqual([[], []]);
 }
+
+export const OUTAGES = [
+  ["off", switchOff],
+  ["cut off", cutOff],
+] as const;

@@ -27,7 +27,7 @@ async function roomWithLockedPlugs(): Promise<Home> {
   return home;
 }
 
-/** What the thermostat is doing, by the answer to each command. */
+/** Sends each value to the thermostat, and returns the activity that each answer reports. */
 async function activitiesAfter(
   home: Home,
   values: readonly DeviceValue[],

@@ -38,7 +38,7 @@ export function delegableSchedule(components: DelegationComponents, name: string
   return job;
 }
 
-/** What a signature must cover to let a node trigger a schedule. @throws as `TemplateGrants` */
+/** The digest that a user must have signed before this node may trigger the schedule. @throws as `TemplateGrants` */
 export function digestToGrant(
   { templateGrants }: DelegationComponents,
   claim: { readonly signature: string; readonly job: string; readonly node: NodeId },

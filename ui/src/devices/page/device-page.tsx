@@ -32,7 +32,7 @@ import { SettingsPanel, WiringPanel } from "./setup-panels.tsx";
 import { StatePanel } from "./state-panel.tsx";
 import "./page.css";
 
-/** What a rename keeps of each device that this tab has shown, by the name that it had. A change of rights starts the page over. */
+/** Maps each name that this tab has shown to its device's identity, which a rename keeps. It is outside the component, which a change of rights remounts. */
 const shown = new Map<string, string>();
 
 function identityOf({ name, topicName = name }: ListedDevice): string {

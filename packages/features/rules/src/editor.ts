@@ -166,7 +166,7 @@ export class Editor {
   }
 
   async delete(name: string, options: SaveOptions, call: CallContext): Promise<void> {
-    const { clock, endGrants, nodes } = this.#components;
+    const { clock, nodes } = this.#components;
     const rest = countDown(clock, call);
     const absentNodes = await this.#absentNodesOf(name, call);
     const isAbsent = ({ node }: PlacedRule): boolean => absentNodes.includes(node);
@@ -189,28 +189,23 @@ export class Editor {
     const delivery = this.#delivery(state, undefined, rest(), { absentNodes, mayWaitFor });
     await delivery.check();
     const isCertain = delivery.absent.size === 0 && (await checkDeletion(this.#components, state, rest()));
-    const end = async (): Promise<void> => {
-      await endGrants?.("rules", name, deleterByName(call, "rules"));
-      if (device !== undefined) await endGrants?.("devices", device);
-    };
+    let ending: Promise<void> | undefined;
+    const end = () => (ending ??= this.#endGrants(name, device, call));
     // Grants end first, so that a crash cannot leave them behind, unless the deletion could then fail.
     const endsFirst =
       isCertain && copies.every(({ spec }) => mayDeleteWithoutGrants(this.#components, call.requester, spec));
-    if (endsFirst) await end();
-    const deleteOne = (node: NodeId) => deleteAt(this.#components, { name, node }, call).then(() => null);
-    const failure = await delivery.store().then(
-      () => undefined,
-      (error: unknown) => ({ error }),
-    );
-    // An edit that was saved meanwhile may have given the rule other nodes.
-    if (isStale(failure?.error)) return this.delete(name, options, rest());
-    if (failure !== undefined) await this.#stopWithoutEdit(state, delivery, deleteOne, failure.error);
     try {
-      if (failure === undefined) await delivery.send();
-    } finally {
-      // A stored deletion takes effect sooner or later, even if a node has failed.
-      if (!endsFirst) await end();
+      await delivery.store(endsFirst ? end : undefined);
+    } catch (error) {
+      // An edit that was saved meanwhile may have given the rule other nodes.
+      if (isStale(error)) return this.delete(name, options, rest());
+      if (endsFirst) await end();
+      const deleteOne = (node: NodeId) => deleteAt(this.#components, { name, node }, call).then(() => null);
+      await this.#stopWithoutEdit(state, delivery, deleteOne, error);
+      return end();
     }
+    // A stored deletion takes effect sooner or later, even if a node has failed.
+    await delivery.send().finally(end);
   }
 
   /** Goes back to what all nodes ran before the pending change, or from a disabling to the pending edit before it. */
@@ -270,6 +265,11 @@ export class Editor {
       "FAILED_PRECONDITION",
       `The earlier version of ${name} uses ${missing}, which was renamed or deleted. Undo that change of the device, or save the rule as it should be`,
     );
+  }
+
+  async #endGrants(name: string, device: string | undefined, call: CallContext): Promise<void> {
+    await this.#components.endGrants?.("rules", name, deleterByName(call, "rules"));
+    if (device !== undefined) await this.#components.endGrants?.("devices", device);
   }
 
   /** Those of a rule's nodes that are down or do not answer. */

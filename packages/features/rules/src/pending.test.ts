@@ -37,6 +37,12 @@ async function shedOff(body: Body | null = watering): Promise<TestHome> {
   return home;
 }
 
+async function revisionIn(home: TestHome): Promise<string> {
+  let revision = "";
+  await home.call(getRule, { name }, { context: { tell: (facts) => (revision = facts.revision ?? "") } });
+  return revision;
+}
+
 async function bringBack(home: TestHome): Promise<void> {
   await home.start(SHED);
   await home.clock.advance(5_000);
@@ -303,8 +309,7 @@ describe("a change that its node cannot apply", () => {
 it("refuses an edit whose author has read another revision", async () => {
   const home = await TestHome.start();
   await home.create(watering);
-  let revision = "";
-  await home.call(getRule, { name }, { context: { tell: (facts) => (revision = facts.revision ?? "") } });
+  const revision = await revisionIn(home);
   const edit = (displayName: string) =>
     home.call(updateRule, { name, ...watering, displayName }, { context: { ifMatch: [revision] } });
   await edit("First");
@@ -327,9 +332,18 @@ it.each([
 it("deletes a rule also from a node that an edit has added during the deletion", async () => {
   const home = await TestHome.start();
   await home.create(watering);
-  home.whileGrantsEnd.push(() => save(home, when(closed, set("lamp", "on"), set("pump", "on"))));
+  home.whileChecking.push(() => save(home, when(closed, set("lamp", "on"))));
   await home.call(deleteRule, { name });
-  expect([home.whileGrantsEnd, await list(home)]).toEqual([[], { items: [] }]);
+  expect([home.whileChecking, await list(home)]).toEqual([[], { items: [] }]);
+});
+
+it("keeps a rule's grants if an edit during its deletion makes that stale", async () => {
+  const home = await TestHome.start();
+  await home.create(watering);
+  const context = { ifMatch: [await revisionIn(home)] };
+  home.whileChecking.push(() => save(home, when(closed, set("lamp", "on"))));
+  await expect(home.call(deleteRule, { name }, { context })).rejects.toThrow("changed since you read it");
+  expect([(await home.rule()).status, home.endedGrants]).toEqual(["active", []]);
 });
 
 it("keeps a rule and its grants if both of its nodes refuse the deletion", async () => {

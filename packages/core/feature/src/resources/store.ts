@@ -20,12 +20,12 @@ import { type Contents, SpecFormat, winningContents } from "./spec-format.ts";
 export type Update<Spec> = (before: Spec | undefined) => Spec | undefined | Promise<Spec | undefined>;
 
 export interface EditOptions extends DraftOptions {
-  /** Gets the spec that the kind's checks have made of the update, also in a dry run. */
-  readonly onChecked?: (spec: object | undefined) => void;
+  /** Gets the spec that has passed all checks, also in a dry run. The edit waits for it, and is not stored if it fails. */
+  readonly onChecked?: ((spec: object | undefined) => unknown) | undefined;
 }
 
 type Holders = NonNullable<Edit["holders"]>;
-type SeenOnNodes = Pick<Edit, "holders" | "parentState">;
+type SeenOnNodes = Pick<Edit, "holders" | "parentState"> & Pick<EditOptions, "onChecked">;
 
 type Checks<Spec> = Pick<Behaviour<Spec>, "check" | "checkDeletion">;
 
@@ -368,7 +368,7 @@ export class ResourceStore<Spec extends object, Shown = Spec> {
     const requested = (await update(before)) ?? this.behaviour.initial?.(id);
     const checked = await this.#checked({ id, name, before }, requested, call, checks);
     const after = checked && (this.secret?.seal(id, before, checked) ?? checked);
-    options.onChecked?.(after);
+    await options.onChecked?.(after);
     const current = this.#overInitial(id, winningContents(parts));
     const wanted: Contents = after ? this.#format.split(this.#withIds(after), current.get(MAIN)) : new Map();
     const holders = options.holders ?? this.#runners?.holdersOf(id);

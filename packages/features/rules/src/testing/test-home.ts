@@ -69,8 +69,8 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   /** The messages about alarms that a channel would get. */
   readonly alarms: string[] = [];
   readonly endedGrants: string[] = [];
-  /** For something that happens in the middle of a deletion. */
-  readonly whileGrantsEnd: (() => Promise<unknown>)[] = [];
+  /** For something that happens while a node checks a change. */
+  readonly whileChecking: (() => Promise<unknown>)[] = [];
   readonly jobRuns: string[] = [];
   /** The text of each node's file of rules. */
   readonly disks = new Map<string, string>();
@@ -312,7 +312,10 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
         requireSpace();
         this.disks.delete(node);
       },
-      checkWritable: async () => requireSpace(),
+      checkWritable: async () => {
+        await this.whileChecking.shift()?.();
+        requireSpace();
+      },
       copyAside: async () => requireSpace(),
     };
     const others = this.otherFilesOf(node);
@@ -330,10 +333,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   #portsOf({ eventLog, node }: PeerParts): RulesPorts {
     return {
       devices: this.devices,
-      endGrants: async (kind, name) => {
-        this.endedGrants.push(`${kind}/${name}`);
-        await this.whileGrantsEnd.shift()?.();
-      },
+      endGrants: async (kind, name) => void this.endedGrants.push(`${kind}/${name}`),
       alerts: {
         send: async (alert) =>
           void this.alerts.push({ ...alert, at: new Date(this.clock.now()).toISOString() }),

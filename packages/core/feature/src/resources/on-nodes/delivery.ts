@@ -78,10 +78,15 @@ export class Delivery<Spec extends object> {
     this.#requireNodes();
   }
 
-  /** From here on the edit takes effect, whatever becomes of the call. @throws MeshError as `ResourceStore.put` */
-  async store(): Promise<void> {
+  /**
+   * From here on the edit takes effect, whatever becomes of the call.
+   *
+   * @param onChecked runs first, once the edit can no longer be refused as stale
+   * @throws MeshError as `ResourceStore.put`
+   */
+  async store(onChecked?: () => Promise<void>): Promise<void> {
     const { store } = this.#components.progress;
-    const seen = { holders: this.holders, parentState: this.#parentState };
+    const seen = { holders: this.holders, parentState: this.#parentState, onChecked };
     this.#edits = await store.put(this.#name, this.#spec, this.#call, seen);
   }
 

@@ -20,7 +20,7 @@ export interface ControlComponents extends GatherComponents, Pick<SchedulerConte
   readonly history: Pick<LocalHistory, "latestRuns">;
   readonly peers: Pick<SchedulerRpc, "ask">;
   readonly queries: Pick<Queries, "find">;
-  readonly standing: Pick<StandingJobs, "isContested" | "isSignatureValid" | "refresh">;
+  readonly standing: Pick<StandingJobs, "isContested" | "isSignatureValid" | "mayBeDeleted" | "refresh">;
   readonly store: JobStore;
   readonly submissions: Submissions;
 }
@@ -97,6 +97,13 @@ export class JobControls {
     const job = this.#standing(id);
     call.tell?.({ target: id });
     if (job.state === state && (await standing.isSignatureValid(job))) return this.localView(job);
+    // A pause would replace the deletion, and nothing would then keep the job from being resumed.
+    if (state === "paused" && standing.mayBeDeleted(id)) {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `The job ${id} has a deletion that this node cannot verify. Review its signatures first, or delete it to stop it`,
+      );
+    }
     if (state === "active" && standing.isContested(id)) {
       throw new MeshError(
         "FAILED_PRECONDITION",

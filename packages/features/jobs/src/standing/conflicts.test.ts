@@ -1,7 +1,15 @@
 import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { expect, it } from "vitest";
-import { deleteJob, getJob, jobResource, jobSpecSchema, submitJob } from "../contract/index.ts";
+import {
+  deleteJob,
+  getJob,
+  jobResource,
+  jobSpecSchema,
+  pauseJob,
+  resumeJob,
+  submitJob,
+} from "../contract/index.ts";
 import { JobMesh } from "../testing/job-mesh.ts";
 
 describeKind(jobResource, async () => {
@@ -48,3 +56,27 @@ it("a schedule's revision allows one save", async () => {
   for (const stale of [["none"], read])
     await expect(save("three", stale)).rejects.toThrow("The job nightly has changed since you read it");
 });
+
+it.each(["before", "after"])(
+  "a job's deletion is a conflict if a node that was cut off pauses the job, and resumes it %s the split heals",
+  async (when) => {
+    const mesh = await JobMesh.start(["a", "b", "c"]);
+    const id = "nightly";
+    const resume = () => mesh.call(resumeJob, { id }, { at: "b" });
+    await mesh.submit({ name: id, command: ["true"], schedule: { cron: "0 3 1 6 *" } });
+    await mesh.clock.advance(1_000);
+    mesh.partition(["b"]);
+    await mesh.call(deleteJob, { id });
+    await mesh.clock.advance(1_000);
+    await mesh.call(pauseJob, { id }, { at: "b" });
+    if (when === "before") await resume();
+    mesh.heal();
+    await mesh.clock.advance(20_000);
+    if (when === "after") await resume();
+    await mesh.clock.advance(20_000);
+    for (const at of ["a", "b", "c"])
+      expect(await mesh.conflicts(at)).toMatchObject([
+        { lost: { description: "Deletion of the job nightly" } },
+      ]);
+  },
+);

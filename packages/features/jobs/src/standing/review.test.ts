@@ -66,6 +66,26 @@ it("refuses to resume a job over a deletion that this node has missed", async ()
   await expect(mesh.call(resumeJob, { id })).rejects.toThrow("newer change");
 });
 
+it("refuses to pause a job over a deletion that this node has missed", async () => {
+  const { forge, mesh } = await createMesh();
+  await forge({ content: null });
+  await expect(mesh.call(pauseJob, { id })).rejects.toThrow("deletion that this node cannot verify");
+  expect(mesh.edits.all().map(({ content }) => content)).toContain(null);
+});
+
+it("deletes a job over a deletion that this node has missed", async () => {
+  const { forge, mesh } = await createMesh();
+  await forge({ content: null });
+  await mesh.call(deleteJob, { id });
+  expect(mesh.scheduler("pi-a").standingJobs()).toEqual([]);
+});
+
+it("pauses a job that has a newer revision which this node cannot verify", async () => {
+  const { forge, mesh } = await createMesh();
+  await forge({});
+  expect(await mesh.call(pauseJob, { id })).toMatchObject({ state: "paused" });
+});
+
 it("does not change a schedule's time zone over a deletion that this node has missed", async () => {
   const { forge, mesh } = await createMesh();
   await forge({ content: null });

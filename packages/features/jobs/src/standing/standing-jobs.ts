@@ -71,6 +71,12 @@ export class StandingJobs {
     return this.#components.resources.isContested(name);
   }
 
+  /** Whether a job has a newer deletion that this node cannot verify. Other nodes may have accepted it. */
+  mayBeDeleted(name: string): boolean {
+    const unverified = this.#components.resources.log.unverified();
+    return unverified.some((edit) => edit.name === name && edit.content === null);
+  }
+
   /** Whether a job is a schedule that follows the mesh's time zone. */
   followsZone(name: string): boolean {
     const job = this.#components.resources.find(name)?.spec;

@@ -402,7 +402,7 @@ it("a template's rule sets its thermostat", () =>
     );
   }));
 
-it("a template refuses a command, and says what to do instead", () =>
+it("a template with a device that runs a command is refused with the advice to add that device on each node", () =>
   inLab(async () => {
     const load = { name: "load", kind: "sensor", source: "command", command: "uptime" };
     await expect(save({ devices: [load] })).rejects.toThrow(/signed for one node.*Add/);
@@ -473,4 +473,21 @@ it("a template's rule runs a job from a node among its jobNodes only, also after
         home.until(async () => expect(await home.send("GET jobs/copy/runs")).toMatchObject({ items })),
       );
     }
+  }));
+
+it("a replacement gives the new node the old one's place in a template's jobNodes", () =>
+  inLab(async () => {
+    await home.send("POST jobs", { name: "copy", command: ["true"], schedule: { cron: "@yearly" } });
+    await save({ devices: [wish], rules: [copying], jobNodes: [home.shed.id] });
+    await expectNodes({ state: "applied" });
+    await home.shed.powerOff();
+    await home.wait(60_000);
+    const newNode = home.pis[2]?.id;
+    await home.send("POST replacements", { oldNode: home.shed.id, newNode, password: home.password });
+    await expectNodes({ node: newNode, state: "applied" });
+    await home.send("POST devices/pi-b-wish/state", { value: "on" });
+    const items = [{ state: "succeeded" }];
+    await home.slowly(
+      home.until(async () => expect(await home.send("GET jobs/copy/runs")).toMatchObject({ items })),
+    );
   }));

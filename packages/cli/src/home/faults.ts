@@ -3,7 +3,7 @@ import { describePending as describePendingDevice, listDevices } from "@pi-contr
 import { listRules } from "@pi-controller/rules/contract";
 import { describePending } from "@pi-controller/rules/describe";
 import { MeshError } from "@pi-controller/schema";
-import { editedLines, faultLines, pendingLines } from "@pi-controller/templates/contract";
+import { deniedLines, editedLines, faultLines, pendingLines } from "@pi-controller/templates/contract";
 import type { Plan } from "./plan.ts";
 import { devices, rules } from "./sections.ts";
 import { templates, templatesOf } from "./templates.ts";
@@ -66,7 +66,10 @@ async function faultyTemplates(mesh: Caller, plan: Plan): Promise<Fault[]> {
     .filter(({ name }) => names.includes(name))
     .flatMap((template) => [
       ...faultLines(template).map((line) => ({ line: plainText(line), failsCommand: true })),
-      ...editedLines(template).map((line) => ({ line: plainText(line), failsCommand: false })),
+      ...[...deniedLines(template), ...editedLines(template)].map((line) => ({
+        line: plainText(line),
+        failsCommand: false,
+      })),
       ...pendingLines(template).map((line) => ({
         line: plainText(line),
         failsCommand: false,

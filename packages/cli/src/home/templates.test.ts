@@ -1,7 +1,7 @@
 import type { Mesh, Terminal } from "@pi-controller/cli-kit";
 import { testTerminal } from "@pi-controller/cli-kit/testing";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { TemplateSpec } from "@pi-controller/templates/contract";
+import { DENIED_JOBS, isDeniedJobs, type TemplateSpec } from "@pi-controller/templates/contract";
 import { describe, expect, it } from "vitest";
 import { type ApplyOptions, applyHome } from "./apply.ts";
 import { exportHome } from "./export.ts";
@@ -32,7 +32,15 @@ function createLab(refusal?: MeshError) {
     ...spec,
     nodes: nodes.map(({ id, name }) => {
       const named = (kind: "devices" | "rules") => (spec[kind] ?? []).map((each) => `${name}-${each.name}`);
-      return { node: id, name, state: "applied", devices: named("devices"), rules: named("rules") };
+      const denial = isDeniedJobs({ ...spec, rules: spec.rules ?? [] }, id) && { problem: DENIED_JOBS };
+      return {
+        node: id,
+        name,
+        state: "applied",
+        ...denial,
+        devices: named("devices"),
+        rules: named("rules"),
+      };
     }),
   });
   async function call(
@@ -141,10 +149,14 @@ describe("a template whose rule runs a job", () => {
     jobNodes: [pi-a]
 ${JOBS}`;
 
-  it("has its jobNodes in the plan, and a warning about its other nodes", async () => {
-    const plan = await planOf(COPYING);
-    expect(plan).toContain("  jobNodes: (none) -> [pi-a]\n");
-    expect(plan).toContain("Warning: the rules of template bench cannot trigger jobs on pi-b.");
+  it("has a change of its jobNodes listed in the plan", async () => {
+    expect(await planOf(COPYING)).toContain("  jobNodes: (none) -> [pi-a]\n");
+  });
+
+  it("gets a warning in the plan about each node that its jobNodes leave out", async () => {
+    expect(await planOf(COPYING)).toContain(
+      "Warning: the rules of template bench cannot trigger jobs on pi-b.",
+    );
   });
 
   it("is exported with the names of its jobNodes", async () => {
@@ -152,6 +164,19 @@ ${JOBS}`;
     await apply(COPYING);
     expect(await exportHome(mesh)).toContain("jobNodes: [pi-a]\n");
     expect(await apply(COPYING, { dryRun: true })).not.toContain("update template");
+  });
+
+  it("does not fail the apply of an export if its jobNodes leave out a node", async () => {
+    const { apply, mesh, writes } = createLab();
+    await apply(COPYING);
+    writes.length = 0;
+    const { notes, terminal } = testTerminal({});
+    const file = { name: "home.yaml", text: await exportHome(mesh) };
+    const options = { dryRun: false, prune: false, yes: false };
+    expect(await applyHome({ env: {}, mesh, terminal }, file, options)).toBe(0);
+    expect(notes).toContain(`Template bench on pi-b: ${DENIED_JOBS}\n`);
+    expect(await apply(file.text, { dryRun: true })).not.toContain("update");
+    expect(writes).toEqual([]);
   });
 
   it.each([

@@ -1,6 +1,8 @@
 import type { Feature } from "@pi-controller/feature";
-import { withResources } from "@pi-controller/feature/resources";
+import type { BackupPart } from "@pi-controller/feature/backup";
+import { type Saved, withResources } from "@pi-controller/feature/resources";
 import { implement, withDryRun } from "@pi-controller/procedures";
+import { withJobNodes } from "./backup-part.ts";
 import * as contract from "./contract/index.ts";
 import type { Follower } from "./follower.ts";
 import { grantedDigest, type JobClaim } from "./job-grants.ts";
@@ -22,7 +24,7 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
   const components = { ...context, ...ports };
   const templates = new Templates(components);
   const { follower, store } = templates;
-  return withResources([store], {
+  const feature = withResources([store], {
     services: [follower],
     procedures: [
       implement(contract.listTemplates, () => ({ items: templates.list() })),
@@ -41,4 +43,6 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
     prepare: () => follower.prepare(),
     catchUp: (device) => follower.catchUp(device),
   } satisfies TemplatesFeature);
+  const standard = feature.backupParts?.[0] as BackupPart<Saved<contract.TemplateSpec>>;
+  return { ...feature, backupParts: [withJobNodes(standard, store)] };
 }

@@ -1,6 +1,5 @@
-import { applyAll, restoreRequest } from "@pi-controller/feature/testing";
 import { describe, expect, it } from "vitest";
-import { deleteTemplate, getTemplate, nodeTemplates, setTemplate } from "./contract/index.ts";
+import { deleteTemplate, nodeTemplates, setTemplate } from "./contract/index.ts";
 import { startLab } from "./testing/lab.ts";
 
 const name = "bench";
@@ -85,20 +84,6 @@ describe("a template's jobNodes", () => {
     await expect(save({ jobNodes: [b, STRANGER] })).rejects.toHaveProperty("details.fields", [
       { field: "jobNodes[1]", message: "must be a member of the mesh" },
     ]);
-  });
-
-  it("come back from a backup as their successors, and without other nodes that have the labels", async () => {
-    const { c, mesh, spec } = await startGranted();
-    const gone = STRANGER.replace(/z$/, "y");
-    const saved = {
-      resources: [{ ...spec, jobNodes: [STRANGER, gone] }],
-      nodeNames: { [STRANGER]: "c", [gone]: "d" },
-    };
-    const { dispatcher, features } = mesh.peer("a");
-    const request = restoreRequest({ calls: dispatcher, context: mesh.caller() }, { c });
-    const compared = await features.templates.backupParts?.[0]?.compare?.(saved, request);
-    await mesh.run(applyAll(compared?.differences ?? []));
-    expect((await mesh.call(getTemplate, { name })).jobNodes).toEqual([c]);
   });
 });
 

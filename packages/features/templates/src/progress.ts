@@ -3,6 +3,7 @@ import type { NodeStatus } from "@pi-controller/feature/node-status";
 import type { Problem } from "@pi-controller/feature/problems";
 import type { NodeId } from "@pi-controller/schema";
 import {
+  DENIED_JOBS,
   inLabelSyntax,
   isDeniedJobs,
   labelText,
@@ -29,7 +30,6 @@ const UNSIGNED = {
   state: "unsigned",
   problem: "No user has signed the last change of its labels. Check them, and save the template again",
 } as const;
-const DENIED_JOBS = "Its rules may not trigger jobs. Check the node, and add it to the template's jobNodes";
 
 export function viewOf(
   { documents, labels, nodes }: Pick<TemplatesComponents, "documents" | "labels" | "nodes">,

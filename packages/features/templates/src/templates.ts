@@ -62,8 +62,10 @@ export class Templates {
       backup: {
         stepTitle: "Restore template",
         signedKind: "node-template",
-        // A restored node gets its labels without a signature.
-        afterRestore: (spec, { context }) => this.#confirm(this.#labelsToConfirm(spec, context), context),
+        // A restored node gets its labels without a signature. A replacement signs them itself.
+        afterRestore: async (spec, { context, occasion }) => {
+          if (occasion !== "replacement") await this.#confirm(this.#labelsToConfirm(spec, context), context);
+        },
       },
       formerly: formerTemplates,
     });

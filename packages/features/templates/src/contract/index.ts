@@ -19,6 +19,10 @@ export const MAX_ENTRY_NAME_LENGTH = 30;
 /** With their ids, a template stays within its size. */
 const MAX_JOB_NODES = 250;
 
+/** The problem of a node that follows a template, but that its `jobNodes` leave out. */
+export const DENIED_JOBS =
+  "Its rules may not trigger jobs. Check the node, and add it to the template's jobNodes";
+
 const path = "/api/v2/node-templates";
 const name = dnsLabelSchema.describe("The template's name");
 
@@ -94,7 +98,8 @@ export const nodeTemplates = defineResource({
   limit: MAX_TEMPLATES,
   page: "templates",
   verbs: ["history", "undo"],
-  mapNodes: (spec, replace) => ({ ...spec, ...(spec.jobNodes && { jobNodes: spec.jobNodes.map(replace) }) }),
+  mapNodes: (spec, replace) =>
+    spec.jobNodes ? { ...spec, jobNodes: [...new Set(spec.jobNodes.map(replace))] } : spec,
 });
 
 export const listTemplates = procedure({
@@ -220,8 +225,15 @@ export function labelText(key: string, value: string | null | undefined): string
 /** A line for each node that will not catch up by itself. */
 export function faultLines({ name, nodes }: Template): string[] {
   return nodes
-    .filter(({ problem, state }) => problem !== undefined || state === "failed")
+    .filter(({ problem, state }) => (problem !== undefined && problem !== DENIED_JOBS) || state === "failed")
     .map((node) => `Template ${name} on ${node.name}: ${node.problem ?? "it has failed"}`);
+}
+
+/** A line for each node that its `jobNodes` leave out. That is no fault, because the user may want it. */
+export function deniedLines({ name, nodes }: Template): string[] {
+  return nodes
+    .filter(({ problem }) => problem === DENIED_JOBS)
+    .map((node) => `Template ${name} on ${node.name}: ${DENIED_JOBS}`);
 }
 
 /** One line, or none if no node is pending. */

@@ -84,7 +84,7 @@ export function adoptOutputs(state: NodeState, wasStopped: boolean, either: Eith
     const isOverdue =
       !hasRunOut(kept, nowMs) && nowMs >= kept.until.earliestMs && (nowMs >= kept.until.latestMs || either());
     if (wasStopped || isOverdue) release(output);
-    else Object.assign(output, { last: undefined, usedMs: undefined });
+    else output.last = undefined;
     if (wasStopped) output.mustGoOff = output.isOn;
     // Whether it was still wanted at its longest time on cannot be told from what rules want now.
     const hasReachedLimit = hasRunOut(kept, nowMs) && limitOf(output, undefined) <= kept.limitMs;

@@ -155,19 +155,28 @@ export function notePin(state: NodeState, output: Output, isOn: boolean): void {
   output.isOn = isOn;
   output.switched = { earliestMs: nowMs, latestMs: nowMs };
   output.mustGoOff = false;
-  output.onSinceMs = isOn ? (currentCommand(state, output)?.onSinceMs ?? nowMs) : undefined;
+  output.onSinceMs = isOn ? (restoredStartOf(output, currentCommand(state, output)) ?? nowMs) : undefined;
   const command = isOn ? currentCommand(state, output) : undefined;
   output.onBy = command && { rule: command.rule };
-  output.waitedMs = isOn ? nowMs - (output.command?.givenAtMs ?? nowMs) : undefined;
+  const waitBeganMs = output.usedMs === undefined ? output.command?.givenAtMs : output.wentOff.latestMs;
+  output.waitedMs = isOn ? nowMs - (waitBeganMs ?? nowMs) : undefined;
   if (!isOn) output.wentOff = output.switched;
   noteEffects(state);
   followRise(state);
 }
 
+/** When a restored command's run began. Once a block has paused that run, `usedMs` includes the time since then. */
+export function restoredStartOf(
+  { usedMs }: Output,
+  command: Partial<Command> | undefined,
+): number | undefined {
+  return usedMs === undefined ? command?.onSinceMs : undefined;
+}
+
 /** When a timed command or the longest time on runs out. */
 export function limitOf(output: Output, command: Partial<Command> | undefined): number {
   const { forMs = Infinity, sinceMs = Infinity } = command ?? {};
-  const onSinceMs = output.onSinceMs ?? command?.onSinceMs ?? Infinity;
+  const onSinceMs = output.onSinceMs ?? restoredStartOf(output, command) ?? Infinity;
   return Math.min(
     sinceMs + forMs,
     onSinceMs - (output.usedMs ?? 0) + (output.settings.maxOnSeconds ?? Infinity) * 1_000,

@@ -49,7 +49,7 @@ function stopCommands(state: NodeState, output: Output): void {
   // A timed command keeps counting.
   const { command, fallbacks } = output;
   if (command?.forMs !== undefined && command.sinceMs === undefined && fallbacks.length === 0)
-    output.command = { ...command, sinceMs: state.nowMs, onSinceMs: undefined };
+    output.command = { ...command, sinceMs: state.nowMs };
 }
 
 /** An old card loses neither a trip nor a block. */

@@ -9,7 +9,7 @@ import type { End, NodeEvent, RuleSpec } from "./events.ts";
 import { loseFeed } from "./feeds.ts";
 import { adoptOutputs, keepOutputs, releaseOutputs } from "./guard.ts";
 import { leaveRun } from "./interrupted-runs.ts";
-import { limitOf } from "./outputs.ts";
+import { limitOf, restoredStartOf } from "./outputs.ts";
 import { beginOverride, dropOverride, overrideOf, settleOverride } from "./overrides.ts";
 import { leaveRise } from "./rise.ts";
 import { reviewRules, runningRules } from "./rules.ts";
@@ -134,9 +134,10 @@ function lastCommandOf(state: NodeState, output: Output, either: Either): LastCo
   // The times of a command that was still waiting count from when it was given.
   const { sinceMs = command.givenAtMs } = command;
   // So may the longest time on of one that had waited, which can only end it sooner.
-  const { waitedMs = 0 } = output;
+  const { usedMs, waitedMs = 0, wentOff } = output;
   const earlierMs = waitedMs > ROUNDING_MS && either() ? waitedMs : 0;
-  const { onSinceMs = (output.onSinceMs ?? sinceMs) - earlierMs } = command;
+  const startMs = output.onSinceMs ?? (usedMs === undefined ? sinceMs : wentOff.latestMs);
+  const onSinceMs = restoredStartOf(output, command) ?? startMs - earlierMs - (usedMs ?? 0);
   const { bootId, clock, nowMs } = state;
   // A repeated command is not saved again, so the card may have the clock and the rule of the first one.
   const { onBy = command, onOffsetMs = command.offsetMs } = output;

@@ -128,6 +128,13 @@ export class Commands {
     }
   }
 
+  /** Starts the time of a timed command that a block holds back, which could otherwise begin hours late. */
+  startTime(command: Command, nowMs: number): void {
+    if (command.restores === undefined) this.markApplied(command, nowMs);
+    // A restored command stays unapplied, because its first write is what carries its maximum on-time over.
+    else if (timedEndOf(command) === Infinity) Object.assign(command, { isResumed: true, sinceMs: nowMs });
+  }
+
   /** The output was forced to `rest`. Afterwards it leaves that value only for a rule that still wants it to. */
   interrupt(rest: Decision): void {
     this.#finishFadeOut(isOn);

@@ -79,8 +79,6 @@ export class OutputController implements Controller {
   #state: DeviceState = UNKNOWN;
   /** Whether it is stopped because the peer has stalled. */
   #hasStalled = false;
-  /** See `usedBeforePause`. */
-  #usedMs = 0;
   /** A fingerprint of the last report. */
   #reported = "";
 
@@ -227,7 +225,7 @@ export class OutputController implements Controller {
 
   snapshot(): OutputSnapshot | undefined {
     if (this.#pin.held === undefined && !this.#guard.isAdopted) return undefined;
-    return { ...this.#guard.snapshot(), usedMs: this.#usedMs, ownLimitMs: this.#pin.ownLimitMs };
+    return { ...this.#guard.snapshot(), ownLimitMs: this.#pin.ownLimitMs };
   }
 
   expectOff(rule: string, deadline: Deadline | undefined): void {
@@ -289,6 +287,7 @@ export class OutputController implements Controller {
     if (!this.#resumed.continueRun(held) && this.#record.settings.virtual !== true) {
       this.#checkTimeLimit(facts);
       this.#pin.reset({ type: "stop" });
+      this.#pin.usedMs = 0;
       this.#interrupt();
     } else if (this.#protection.lockout?.state === "starting") {
       // Lets this node's outputs report first. A block whose condition reads one would otherwise switch this one off.
@@ -396,7 +395,7 @@ export class OutputController implements Controller {
     if (result === "refused") this.#interrupt();
     else if (isDue) this.#hasStalled = false;
     if (result === "written" && command !== undefined) commands.markApplied(command, clock.monotonic());
-    if (result !== "busy") this.#usedMs = usedBeforePause(this.#usedMs, facts, decision);
+    if (result !== "busy") this.#pin.usedMs = usedBeforePause(this.#pin.usedMs, facts, decision);
     this.#finish(held, decision, result === "busy");
   }
 
@@ -426,7 +425,7 @@ export class OutputController implements Controller {
     this.#interlock?.announce();
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     const isStopped = outage?.status === "stopped";
-    if (!isStopped) this.#saver.update(this.#intent, position, this.#adoption.settingsForSaving);
+    if (!isStopped) this.#saver.update(this.#intent, this.#pin, this.#adoption.settingsForSaving);
     if (!isStopped || isEmergencyStop(outage)) this.#adoption.leftOn.update(facts, isStopped);
     if (!isBusy) this.#report(held, facts, isSettled ? next : applied);
   }
@@ -452,7 +451,7 @@ export class OutputController implements Controller {
   }
 
   #facts(nowMs = this.#components.clock.monotonic()): Facts {
-    const { outage, position, switchedMs } = this.#pin;
+    const { outage, position, switchedMs, usedMs } = this.#pin;
     const { commands, standing, thermostat } = this.#intent;
     return {
       names: this.#components.names,
@@ -460,7 +459,7 @@ export class OutputController implements Controller {
       position,
       switchedMs,
       restMs: this.#pin.restMs(thermostat?.minOffSeconds),
-      maxOnMs: Math.min(maxOnMsOf(this.#record.settings), this.#pin.ownLimitMs) - this.#usedMs,
+      maxOnMs: Math.min(maxOnMsOf(this.#record.settings), this.#pin.ownLimitMs) - usedMs,
       maxValue: fullValue(this.#record),
       // The hold comes first, because it outlasts a stop: nothing resumes when that is cleared.
       safety:

@@ -52,9 +52,9 @@ export interface Command extends Pick<DeviceCommand, "isShared" | "waitsFor"> {
   /** Set for a rule's fallback: why the rule has lost its input. */
   readonly problem?: string | undefined;
   /** Set if it comes from before a restart: the output's position at that time. */
-  readonly restores?: Position;
-  /** Set if it had reached the pin before a restart, so that its time has been running since `sinceMs`. */
-  readonly isResumed?: boolean | undefined;
+  readonly restores?: Position | undefined;
+  /** Set if it comes from before a restart, and its time has been running since `sinceMs` even if it is not applied. */
+  isResumed?: boolean | undefined;
   fade?: Fade | undefined;
   /** Whether it has reached the pin. */
   isApplied: boolean;

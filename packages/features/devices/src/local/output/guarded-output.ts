@@ -50,11 +50,12 @@ export class GuardedOutput {
   }
 
   snapshot(): OutputSnapshot {
-    const { offSinceMs, position, switchedMs } = this.#components.pin;
+    const { offSinceMs, position, switchedMs, usedMs } = this.#components.pin;
     const { commands, ...demands } = this.#components.intent.snapshot();
     const latest = this.#withExpectedEnd(commands.latest);
     const replaced = commands.replaced?.flatMap((each) => this.#withExpectedEnd(each) ?? []);
-    return { position, switchedMs, offSinceMs, ...demands, commands: { ...commands, latest, replaced } };
+    const times = { switchedMs, offSinceMs, usedMs };
+    return { position, ...times, ...demands, commands: { ...commands, latest, replaced } };
   }
 
   /** The guard gets the deadline first, because the peer can hang right after the write. */
@@ -97,6 +98,7 @@ export class GuardedOutput {
     pin.position = before.position;
     pin.switchedMs = before.switchedMs;
     pin.offSinceMs = before.offSinceMs;
+    pin.usedMs = before.usedMs ?? 0;
     pin.isEnergized = isOn(before.position);
     intent.adopt(before);
     this.#isAdopted = true;

@@ -176,9 +176,8 @@ export class Intent {
     if (state === "holds") this.#supersededAtMs = Infinity;
     const interrupts = state === "holds" && !this.#waitsOut(protection);
     if (interrupts || record().settings.pulseMs !== undefined) commands.interrupt(rest);
-    // A timed command keeps counting, or it could begin hours late.
     const { current } = commands;
-    if (current !== undefined && current.forMs !== Infinity) commands.markApplied(current, clock.monotonic());
+    if (current !== undefined && current.forMs !== Infinity) commands.startTime(current, clock.monotonic());
   }
 
   /** A shared command waits for as long as it lasts, so that a pump carries on after the gap between two valves. */

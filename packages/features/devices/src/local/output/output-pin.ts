@@ -37,6 +37,8 @@ export class OutputPin {
   /** Whether the pin may be on. A killed peer can have left it that way. */
   isEnergized = true;
   offSinceMs = Number.NEGATIVE_INFINITY;
+  /** See `usedBeforePause`. */
+  usedMs = 0;
   readonly #components: Components;
   /** Lets a write detect that the pin was made safe while the write was in flight. */
   #resets = 0;

@@ -10,11 +10,14 @@ import type { DeviceRecord } from "../../records.ts";
 import { type DriverComponents, timestamp } from "../driver.ts";
 import type { SavedOutput } from "../saved-states.ts";
 import { isOn, type OutputValue, restingValue } from "../signals.ts";
+import type { Command } from "./decision.ts";
 import type { Intent } from "./intent.ts";
+import type { OutputPin } from "./output-pin.ts";
 import { fullValue, maxOnMsOf, moved, type Position } from "./position.ts";
 import { pauseOf, readSavedPosition, type SavedPosition } from "./snapshot.ts";
 
 type Components = Pick<DriverComponents, "clock" | "now" | "saved" | "snapshots">;
+type Pin = Pick<OutputPin, "position" | "switchedMs" | "usedMs">;
 
 /** Finds an output's position after a restart. If that depends on the length of an outage, the output rests until the time is known. */
 export class PositionRestorer {
@@ -123,8 +126,6 @@ export class PositionSaver {
   readonly #id: string;
   #position: SavedPosition | undefined;
   #canWait = false;
-  /** Whether the saved command had yet to switch the output on, so that its maximum on-time was going to begin later. */
-  #isEarly = false;
 
   constructor(components: Components, { id }: DeviceRecord) {
     this.#components = components;
@@ -132,21 +133,20 @@ export class PositionSaver {
   }
 
   /** Saves what a restart needs, if that has changed. */
-  update(intent: Intent, current: Position, settings: DeviceSettings): void {
+  update(intent: Intent, pin: Pin, settings: DeviceSettings): void {
     const last = this.#position;
-    const position = this.#toSave(intent, current, settings);
+    const position = this.#toSave(intent, pin, settings);
     if (position === undefined) return;
-    const isWaiting = isOn(position) && intent.commands.latest?.isApplied === false;
+    // While the output waits, the saved start of its limit can only be too early, which is safe until it goes on.
+    const isCounting = isOn(position) && isOn(pin.position) && maxOnMsOf(settings) < Infinity;
     const isSame =
       last?.value === position.value &&
       last.timedUntilMs === position.timedUntilMs &&
-      (!this.#isEarly || isWaiting || last.onSinceMs === position.onSinceMs);
-    this.#isEarly &&= isWaiting;
+      (!isCounting || last.onSinceMs === position.onSinceMs);
     const canWait = isRoutine(position, settings);
     if (isSame && last.pause?.untilMs === position.pause?.untilMs && (canWait || !this.#canWait)) return;
     this.#position = position;
     this.#canWait = canWait;
-    this.#isEarly = isWaiting && maxOnMsOf(settings) < Infinity;
     this.saved = this.#save(() => this.#position, canWait);
   }
 
@@ -160,14 +160,14 @@ export class PositionSaver {
     this.saved = this.#save(() => position);
   }
 
-  #toSave(intent: Intent, position: Position, settings: DeviceSettings): SavedPosition | undefined {
+  #toSave(intent: Intent, pin: Pin, settings: DeviceSettings): SavedPosition | undefined {
     const { clock, saved } = this.#components;
     const latest = pauseOf(intent.commands);
     const pause = latest !== undefined && latest.untilMs > clock.monotonic() ? latest : undefined;
     if (afterRestartOf(settings) !== "off" || (pause !== undefined && keepsOwnState(settings)))
-      return { ...positionToRestore(intent, position), pause };
+      return { ...positionToRestore(intent, pin), pause };
     // An output that starts off writes only for a person's pause, because a rule may pause it all day.
-    const resting = { ...position, value: restingValue(settings) };
+    const resting = { ...pin.position, value: restingValue(settings) };
     if (pause !== undefined && pause.by.type !== "rule") return { ...resting, pause };
     return (this.#position ?? saved.get(this.#id).output)?.pause === undefined ? undefined : resting;
   }
@@ -193,15 +193,26 @@ function isRoutine({ changedBy, pause }: SavedPosition, settings: DeviceSettings
 }
 
 /** Only a command is restored. A thermostat may be gone after the restart, so its output is saved as off. */
-function positionToRestore({ commands, thermostat }: Intent, position: Position): Position {
+function positionToRestore({ commands, thermostat }: Intent, pin: Pin): Position {
   const { latest, rest } = commands;
+  const { position } = pin;
   if (thermostat !== undefined || latest === undefined) return { ...position, value: rest.value };
   const endMs = latest.sinceMs + latest.forMs;
   // The command may still be waiting for a dead time.
   const moment = { nowMs: latest.sinceMs, at: timestamp(latest.givenAtMs) };
   const commanded = moved(position, latest.value, latest.by, moment);
-  const { onSinceMs } = latest.restores ?? commanded;
+  const onSinceMs = limitStartOf(latest, pin);
   // The output may have been on already, for a rule whose suspension must not drop this command.
   const changedBy = isOn(latest) ? latest.by : commanded.changedBy;
   return { ...commanded, changedBy, onSinceMs, timedUntilMs: endMs === Infinity ? undefined : endMs };
+}
+
+/** From when a restart counts the maximum on-time. That is moved back by the time on before a block paused the output. */
+function limitStartOf(
+  { isApplied, restores, sinceMs }: Command,
+  { position, switchedMs, usedMs }: Pin,
+): number {
+  if (isOn(position)) return position.onSinceMs - usedMs;
+  if (restores !== undefined && !isApplied) return restores.onSinceMs;
+  return usedMs > 0 ? switchedMs - usedMs : sinceMs;
 }

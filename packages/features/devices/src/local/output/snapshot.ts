@@ -78,10 +78,15 @@ const commandSchema = ({ instant }: Times): z.ZodType<Command> =>
         steps: z.number(),
       })
       .optional(),
+    restores: positionSchema(instant).optional(),
     isApplied: z.boolean(),
     isResumed: z.boolean().optional(),
     sinceMs: instant,
   });
+
+/** Once a restored command has reached the pin, the output's position has all that the next peer needs of it. */
+const settled = (command: Command): Command =>
+  command.isApplied ? { ...command, restores: undefined } : command;
 
 const snapshotSchema = ({ instant }: Times, command: z.ZodType<Command>): z.ZodType<OutputSnapshot> =>
   z.object({
@@ -122,7 +127,7 @@ const snapshotSchema = ({ instant }: Times, command: z.ZodType<Command>): z.ZodT
 
 /** @returns undefined if it is unreadable */
 export function readOutput(snapshot: Snapshot): OutputSnapshot | undefined {
-  return readSnapshot(snapshot, (times) => snapshotSchema(times, commandSchema(times)));
+  return readSnapshot(snapshot, (times) => snapshotSchema(times, commandSchema(times).transform(settled)));
 }
 
 /** @returns undefined if it is unreadable */

@@ -103,18 +103,39 @@ it("keeps a switch waiting for its rule after the reset of an earlier trip", asy
   expect([protection?.trip?.awaits, warning]).toEqual([["dry"], undefined]);
 });
 
-it("keeps a switch waiting for its rule when a newer copy of its card waits for another", async () => {
-  const home = await DeviceMesh.start();
-  await restore(home, [{ ...lamp, protection: { rules: ["dry"] } }]);
+/** Shows the node a newer copy of its card, in which the lamp has these blocks and waits for `hot`. That rule then arrives. */
+async function applyWaitingCopy(home: DeviceMesh, rules: readonly string[]): Promise<void> {
   const trip = { cause: "lost-rule", text: "tripped", since: new Date(0).toISOString(), awaits: ["hot"] };
   const [record] = home.mesh.node("a").documents.own.collection(devicesCollection).all();
-  const newer = [{ ...record, protection: { rules: [], trip } }];
+  const newer = [{ ...record, protection: { rules, trip } }];
   const copy = { all: ({ name }: { name: string }) => (name === devicesCollection.name ? newer : []) };
   await home.feature().oldCardPart?.applyNewerCopy?.(copy as unknown as NewerCopy);
   const block = { targets: [{ device: "lamp" }], state: "clear", text: "rule hot", latches: false } as const;
   home.directory().blocks.set("hot", block);
   await home.run();
+}
+
+it("keeps a switch waiting for its rule when a newer copy of its card waits for another", async () => {
+  const home = await DeviceMesh.start();
+  await restore(home, [{ ...lamp, protection: { rules: ["dry"] } }]);
+  await applyWaitingCopy(home, []);
   expect(home.state("lamp").protection?.trip?.awaits).toEqual(["dry", "hot"]);
+});
+
+it("keeps a switch tripped for a block that its old card lacks after the newer copy's wait has ended", async () => {
+  const home = await DeviceMesh.start();
+  await restore(home, [lamp]);
+  await applyWaitingCopy(home, ["dry"]);
+  expect(home.state("lamp").protection?.trip?.text).toBe(
+    "tripped because its node started from an old card, on which the rule dry does not protect it",
+  );
+});
+
+it("frees a switch on an old card once the only block that it lacked, and waited for, has arrived", async () => {
+  const home = await DeviceMesh.start();
+  await restore(home, [lamp]);
+  await applyWaitingCopy(home, ["hot"]);
+  expect(home.state("lamp").protection?.trip).toBeUndefined();
 });
 
 it.each([true, undefined] as const)(

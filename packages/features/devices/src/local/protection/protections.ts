@@ -104,12 +104,11 @@ export class Protections {
     const known = [this.#components.definitions.protections.get(id), protection?.view].flatMap(
       (each) => each?.rules ?? [],
     );
-    const lost = newer.rules.find((rule) => !known.includes(rule));
-    if (newer.trip !== undefined) this.inherit(record, { rules: [], trip: newer.trip });
-    else if (lost !== undefined) {
-      const text = `tripped because its node started from an old card, on which the rule ${lost} does not protect it`;
-      protection?.trip({ cause: "lost-rule", text });
-    }
+    const lost = newer.rules.find((rule) => !known.includes(rule) && !newer.trip?.awaits?.includes(rule));
+    this.inherit(record, { ...newer, rules: [] });
+    if (lost === undefined) return;
+    const text = `tripped because its node started from an old card, on which the rule ${lost} does not protect it`;
+    protection?.trip({ cause: "lost-rule", text });
   }
 
   /** @throws MeshError FAILED_PRECONDITION if a device of this name would take a block away from the renamed device that had it */

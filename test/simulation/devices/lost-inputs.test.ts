@@ -156,23 +156,45 @@ it("switches off what a person has switched on if the rule has onStale: off", as
   expect(await valuesAt(home, "unplugged")).toEqual([0]);
 });
 
-describe("a rule with onStale: on that fires on the reading that brings its input back", () => {
-  it("toggles an output on that a block has kept off until that reading", async () => {
-    const home = await homeWith({ while: { device: "air", below: 25 }, block: ["load"] });
-    await home.addRule("toggling", { when, actions: [{ ...on, value: "toggle" }], onStale: "on" });
-    expect(await valuesAt(home, "unplugged", 30)).toEqual([0, 1]);
-  });
+describe.each<[string, Body]>([
+  ["one trigger", { when }],
+  ["two triggers on one sensor", { when, orWhen: [{ type: "reading", device: "air", below: 5 }] }],
+])(
+  "a rule with onStale: on and %s that fires on the reading that brings its input back",
+  (_form, triggers) => {
+    it("toggles an output on that a block has kept off until that reading", async () => {
+      const home = await homeWith({ while: { device: "air", below: 25 }, block: ["load"] });
+      await home.addRule("toggling", { ...triggers, actions: [{ ...on, value: "toggle" }], onStale: "on" });
+      expect(await valuesAt(home, "unplugged", 30)).toEqual([0, 1]);
+    });
 
-  it("gives a thermostat a lasting target, as at any other firing", async () => {
-    const home = await homeWith(keepOff);
-    await home.add("heater", { kind: "switch", gpio: 17 });
-    await home.add("room", { kind: "sensor", source: "api", unit: "°C" });
-    await home.add("climate", { kind: "thermostat", sensor: "room", heat: "heater", target: 20 });
-    await home.addRule("saving", { when, actions: [{ ...on, device: "climate", value: 16 }], onStale: "on" });
-    await valuesAt(home, "unplugged", 30);
-    const { until, values } = await home.state("climate");
-    expect([values["target"], until]).toEqual([16, undefined]);
-  });
+    it("gives a thermostat a lasting target, as at any other firing", async () => {
+      const home = await homeWith(keepOff);
+      await home.add("heater", { kind: "switch", gpio: 17 });
+      await home.add("room", { kind: "sensor", source: "api", unit: "°C" });
+      await home.add("climate", { kind: "thermostat", sensor: "room", heat: "heater", target: 20 });
+      await home.addRule("saving", {
+        ...triggers,
+        actions: [{ ...on, device: "climate", value: 16 }],
+        onStale: "on",
+      });
+      await valuesAt(home, "unplugged", 30);
+      const { until, values } = await home.state("climate");
+      expect([values["target"], until]).toEqual([16, undefined]);
+    });
+  },
+);
+
+it("lets a trigger override the fallback while the sensor of another trigger stays lost", async () => {
+  const home = await homeWith(keepOff);
+  await home.add("lamp", { kind: "switch", gpio: 17 });
+  await home.add("wish", { kind: "switch", virtual: true });
+  const orWhen = [{ type: "change", device: "wish", to: "on" } as const];
+  await home.addRule("lighting", { when, orWhen, actions: [{ ...on, device: "lamp" }], onStale: "off" });
+  await valuesAt(home, 20, "unplugged");
+  await home.set("wish", "on");
+  await home.run(1_000);
+  expect((await home.state("lamp")).values).toEqual({ on: 1 });
 });
 
 describe("onStale: on with a formula that has no value", () => {

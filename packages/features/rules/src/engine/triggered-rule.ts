@@ -4,7 +4,6 @@ import { Subscriptions } from "@pi-controller/runtime";
 import {
   type ActionOf,
   conditionOf,
-  followsSun,
   formulasOf,
   isOff,
   outputsOf,
@@ -20,27 +19,20 @@ import { DeviceWatch } from "./device-watch.ts";
 import { DurableSequence, type SequenceComponents } from "./durable-sequence.ts";
 import { HeldOutputs } from "./held-outputs.ts";
 import { LoopGuard } from "./loop-guard.ts";
-import { shutterMovesOf } from "./missed-moves.ts";
 import { type Firing, isByRule, matches } from "./occasion.ts";
 import type { Past } from "./past.ts";
 import { finishesWithoutInput } from "./pauses.ts";
 import { outputProblem, type RunningRule } from "./running-rule.ts";
 import { type Step, stateActionsOf } from "./sequence.ts";
 import { listOrNone, type RuleSnapshot } from "./snapshot.ts";
+import { TimeWatch, type TimeWatchComponents } from "./time-watch.ts";
 
-interface Components extends ActionComponents, SequenceComponents {
-  /** One of its times has passed without its actions. @param atMs in ms since 1970 */
-  readonly onSkipped: (atMs: number) => void;
-}
+interface Components extends ActionComponents, SequenceComponents, Pick<TimeWatchComponents, "onSkipped"> {}
 
 /** `holding`: its trigger and condition are still met. `lost`: its fallback applies. */
 type Phase = "idle" | "holding" | "lost";
 
 const RESTORING: Firing = { isChained: false, isRestoring: true, onset: "resumed" };
-/** A busy node's timers run late too, but not by this much. */
-const LATE_AFTER_MS = 10_000;
-/** Shorter intervals would wear out the card if each firing were written to it. */
-const RECORDED_FROM_SECONDS = 3_600;
 const HOLDING: Demand = { type: "holding" };
 
 /** A rule with triggers and actions. From an input's value to its outputs, nothing waits and nothing does I/O. */
@@ -60,7 +52,7 @@ export class TriggeredRule implements RunningRule {
   /** The phase that the outputs were last told about. */
   #phase: Phase = "idle";
   readonly #watches: readonly DeviceWatch[];
-  #lastDue: { readonly dueMs: number; readonly when: TriggerOf<"time"> } | undefined;
+  readonly #times: TimeWatch;
   /** A firing that waits for the first readings of its `if`. */
   #deferred: Firing | undefined;
   #wasSkipped = false;
@@ -104,6 +96,8 @@ export class TriggeredRule implements RunningRule {
     this.#watches = triggersOf(record.spec)
       .filter((when) => "device" in when)
       .map((when) => this.#watchOf(when));
+    const fire = (firing: Firing): void => this.#onTrigger(firing);
+    this.#times = new TimeWatch({ ...components, actor: this.#runner.actor, fire }, record, spec);
   }
 
   start(past: Past): void {
@@ -136,7 +130,7 @@ export class TriggeredRule implements RunningRule {
       const watches = this.#watches.length === triggers.length ? this.#watches : [];
       this.#deferred = { isChained: false, isFromRestart: true, onset: "resumed", mustRecord, watches };
     }
-    for (const when of triggers) if (when.type === "time") this.#watchTime(when);
+    this.#times.start();
     this.#watchEvents(triggers.filter((when) => when.type === "event"));
     for (const watch of this.#watches) if (!this.#isStopped) watch.start();
     if (carriesOn) this.#onConditionUpdate();
@@ -175,6 +169,7 @@ export class TriggeredRule implements RunningRule {
   stop(): void {
     this.#isStopped = true;
     this.#subscriptions.end();
+    this.#times.stop();
     this.#runner.stop();
     this.#sequence.abort("It was changed or stopped before the last action");
     this.condition?.stop();
@@ -187,13 +182,10 @@ export class TriggeredRule implements RunningRule {
   }
 
   problem(): string | undefined {
-    const { spec } = this.#record;
     const ofOutput = this.#outputs
       .map((output) => outputProblem(this.#components, output))
       .find((problem) => problem !== undefined);
-    const [ofTime] = triggersOf(spec).flatMap((when) =>
-      when.type === "time" ? (this.#timeProblem(when) ?? []) : [],
-    );
+    const ofTime = this.#times.problem;
     return ofOutput ?? this.#inputProblem ?? ofTime ?? this.condition?.problem ?? this.#runner.failure;
   }
 
@@ -203,13 +195,6 @@ export class TriggeredRule implements RunningRule {
 
   get #inputProblem(): string | undefined {
     return this.#watches.find(({ problem }) => problem !== undefined)?.problem;
-  }
-
-  #timeProblem({ at }: TriggerOf<"time">): string | undefined {
-    const { location, times } = this.#components;
-    return (
-      times.problem ?? (followsSun(at) && location() === undefined ? "The mesh has no location" : undefined)
-    );
   }
 
   activity(): string | undefined {
@@ -241,10 +226,10 @@ export class TriggeredRule implements RunningRule {
       {
         ...this.#components,
         restore: () => {
-          if (!this.#wasSkipped) this.#onTrigger(RESTORING);
+          if (!this.#wasSkipped) this.#onDeviceTrigger(watch, RESTORING);
         },
         fire: (changedBy, onset, isFromRestart) => {
-          this.#onTrigger({
+          this.#onDeviceTrigger(watch, {
             isChained: isByRule(changedBy),
             isFromRestart,
             onset,
@@ -255,7 +240,6 @@ export class TriggeredRule implements RunningRule {
               ? () => watch.trigger.isHolding && this.condition?.evaluate() !== false
               : undefined,
           });
-          this.#demand();
         },
         // A pump must not run on because its float switch turned out to be open all along.
         onCorrected: () => {
@@ -291,52 +275,14 @@ export class TriggeredRule implements RunningRule {
     );
   }
 
-  #watchTime(when: TriggerOf<"time">): void {
-    const { devices, now, times, timeZone } = this.#components;
-    const startedMs = now();
-    const record = this.#record;
-    const mustRecord = (when.everySeconds ?? Infinity) >= RECORDED_FROM_SECONDS;
-    this.#subscriptions.add(
-      times.add({
-        name: record.spec.name,
-        // A change of the mesh's zone then works like a jump of the clock.
-        get when() {
-          return { ...when, timeZone: timeZone() ?? when.timeZone };
-        },
-        doneUntilMs: () => {
-          // Without a record, a time from before the start may have fired already.
-          const lastMs = Math.max(
-            record.lastFiredAtMs ?? 0,
-            record.lastSkippedAtMs ?? 0,
-            mustRecord ? 0 : startedMs,
-          );
-          const saved = Date.parse(record.updatedAt);
-          return record.spec.orWhen === undefined
-            ? { saved, triggered: lastMs }
-            : { saved, byAnyTrigger: lastMs };
-        },
-        fire: (dueMs) => {
-          // Two of its times may coincide.
-          if (dueMs === this.#lastDue?.dueMs && when !== this.#lastDue.when) return;
-          this.#lastDue = { dueMs, when };
-          // The clock may have been behind at the start, and have jumped past the time since.
-          const isLate = dueMs < startedMs || now() - dueMs > LATE_AFTER_MS;
-          this.#onTrigger({ isChained: false, mustRecord, isLate, onset: isLate ? "late" : "live" });
-        },
-        // Nobody knows whether an `if` held at a time that was missed.
-        states: (record.spec.if === undefined ? this.#stateActions : []).map(({ device, value }) => [
-          device,
-          isOff(value) ? "off" : "on",
-        ]),
-        moves: () => shutterMovesOf(devices, this.#share),
-        catchUpOnMoves: (only, dueMs) => {
-          // Recorded at the missed time and not now, because a sun time does not repeat within 12 hours of the record.
-          this.#components.onSkipped(dueMs);
-          if (only.length > 0) this.#onTrigger({ isChained: false, only });
-        },
-        catchUpOnOff: (device, dueMs) => devices.catchUpOnOff(device, dueMs, this.#runner.actor),
-      }),
-    );
+  /** A reading reaches the triggers one by one. It may yet bring back another's input, which has to end the fallback first. */
+  #onDeviceTrigger(watch: DeviceWatch, firing: Firing): void {
+    const act = (): void => {
+      this.#onTrigger(firing);
+      this.#demand();
+    };
+    if (this.#watches.every((other) => other === watch || other.problem === undefined)) act();
+    else queueMicrotask(() => watch.problem === undefined && act());
   }
 
   #onTrigger(firing: Firing): void {

@@ -9,6 +9,7 @@ import { createPolicies, type Policies } from "./backup/policies.ts";
 import { gatewayFeature } from "./gateway/gateway-feature.ts";
 import { inspectCluster, reportFreeStorage, reportUptime } from "./planning/node-procedures.ts";
 import type { DeploymentsComponents, DeploymentsContext, DeploymentsPorts } from "./ports.ts";
+import { jointBackupPart } from "./registry/backup-part.ts";
 import type { ClusterApp } from "./registry/cluster-apps.ts";
 import {
   createDeploymentRecords,
@@ -16,7 +17,7 @@ import {
   isDeletion,
 } from "./registry/deployment-records.ts";
 import type { DeploymentStore } from "./registry/deployment-store.ts";
-import { type LazyRegistry, registryBackupPart, registryProcedures } from "./registry/entry-points.ts";
+import { type LazyRegistry, registryProcedures } from "./registry/entry-points.ts";
 import { type ImageUser, imageUsers } from "./registry/image-users.ts";
 import { createPackageVersions } from "./registry/package-versions.ts";
 import { RecordWatch } from "./registry/record-watch.ts";
@@ -41,11 +42,11 @@ export interface DeploymentsFeature extends Feature {
 export function deploymentsFeature(context: DeploymentsContext, ports: DeploymentsPorts): DeploymentsFeature {
   const records = createDeploymentRecords(context);
   const packages = createPackageVersions(context, async () => (await registry.load()).packages);
-  const policies: Policies = createPolicies(
-    context,
-    (target) => ports.repositories.nodeOfTarget(target),
-    async (policy) => (await backups.load()).api.checkPolicy(policy),
-  );
+  const policies: Policies = createPolicies(context, {
+    nodeOfTarget: (target) => ports.repositories.nodeOfTarget(target),
+    isDeployed: (name) => records.revisionOf(name) !== "none",
+    checkWhole: async (policy) => (await backups.load()).api.checkPolicy(policy),
+  });
   const store = new LazyService("deployments", () => createStore(context, records));
   const components = async (): Promise<DeploymentsComponents> => ({
     ...context,
@@ -88,8 +89,12 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     records,
     onClusterUsed: () => Promise.all([cluster.load(), gateway.watchReplicas()]),
   });
+  const latestRequests = async () =>
+    registry.isEmpty()
+      ? []
+      : (await store.load()).all().flatMap(({ revisions }) => revisions.at(-1)?.request ?? []);
 
-  return withResources([packages, policies, records], {
+  const feature = withResources([packages, policies, records], {
     procedures: [
       ...registryProcedures(registry),
       ...backupEntries.procedures,
@@ -102,19 +107,14 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
       current: () => backups.loaded?.findings() ?? uncheckedBackups(ports, registry),
       onRequest: () => listProblems({ ...context, ...ports }, registry),
     },
-    backupParts: [registryBackupPart(registry, () => backups.load())],
     hasDeployments: () => records.all().some(({ spec }) => !isDeletion(spec)),
     imageUsers: async () => (registry.isEmpty() ? [] : imageUsers((await store.load()).all())),
-    async hosts() {
-      const all = registry.isEmpty() ? [] : (await store.load()).all();
-      return new Map(
-        all.flatMap(({ name, revisions }) =>
-          (revisions.at(-1)?.request.functions ?? []).flatMap(({ host }) =>
-            host === undefined ? [] : [[host, name] as const],
-          ),
+    hosts: async () =>
+      new Map(
+        (await latestRequests()).flatMap(({ functions, name }) =>
+          functions.flatMap(({ host }) => (host === undefined ? [] : [[host, name] as const])),
         ),
-      );
-    },
+      ),
     async listApps({ requester }) {
       if (registry.isEmpty() || requester.refusal({ verb: "list", resource: "deployments" }) !== undefined)
         return [];
@@ -131,6 +131,7 @@ export function deploymentsFeature(context: DeploymentsContext, ports: Deploymen
     metrics: gateway.metrics,
     services: [store, gateway.service, backups, ...backupEntries.services, cluster, watch],
   } satisfies DeploymentsFeature);
+  return { ...feature, backupParts: [jointBackupPart(feature.backupParts ?? [], latestRequests)] };
 }
 
 async function listProblems(

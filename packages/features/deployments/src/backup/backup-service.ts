@@ -1,17 +1,14 @@
 import { appBackupFinding } from "@pi-controller/feature/app-backup-finding";
-import type { PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { type Finding, isProblem, nodeProblemKey } from "@pi-controller/feature/problems";
 import type { Service } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import type { DataBackupPolicy } from "../contract/backups.ts";
 import type { DeploymentsComponents } from "../ports.ts";
-import type { SavedPolicy } from "../registry/backup-format.ts";
 import { StatusReader } from "../rollout/status-reader.ts";
 import { BackupApi } from "./backup-api.ts";
 import { BackupWork, backupProblemsCollection } from "./backup-work.ts";
 import { type DataSet, dataSetsOf, serversOf } from "./data-sets.ts";
 import { type Policies, policyOf } from "./policies.ts";
-import { comparePolicies } from "./saved-policies.ts";
 
 export interface BackupServiceComponents extends DeploymentsComponents {
   readonly policies: Policies;
@@ -84,23 +81,6 @@ export class BackupService implements Service {
       .map((found) => (isProblem(found) && !isLeader ? { undecided: found.key } : found));
   }
 
-  /** The settings that users have chosen for the existing deployments. */
-  savePolicies(): SavedPolicy[] {
-    const { nodes, policies } = this.#components;
-    return policies
-      .all()
-      .filter(({ name }) => this.#dataSetsOf(name) !== undefined)
-      .map(({ spec: { id: name, ...policy } }) => ({
-        name,
-        policy,
-        ...(policy.keeper !== null && { keeperName: nodes.nameOf(policy.keeper) }),
-      }));
-  }
-
-  comparePolicies(saved: readonly SavedPolicy[], request: PartRestoreRequest): PartComparison {
-    return comparePolicies(saved, (deployment) => this.#policyOf(deployment), request);
-  }
-
   #findingOf(deployment: string, cluster: string, dataSets: readonly DataSet[]): Finding {
     const { deployments, nodes, now, repositories } = this.#components;
     const involved = dataSets.flatMap(({ node, policy }) => [node ?? [], policy.keeper ?? []].flat());
@@ -129,16 +109,12 @@ export class BackupService implements Service {
     return this.#components.documents.node(node).collection(backupProblemsCollection).get(name)?.problem;
   }
 
-  #policyOf(deployment: string): DataBackupPolicy {
-    return policyOf(this.#components.policies, deployment);
-  }
-
   #dataSetsOf(deployment: string): DataSet[] | undefined {
-    const { deployments, findCluster } = this.#components;
+    const { deployments, findCluster, policies } = this.#components;
     const stored = deployments.get(deployment);
     if (stored === undefined || stored.revisions.length === 0) return undefined;
     return dataSetsOf(
-      { findCluster, policyOf: (name) => this.#policyOf(name), statusReader: this.#statusReader },
+      { findCluster, policyOf: (name) => policyOf(policies, name), statusReader: this.#statusReader },
       stored,
     );
   }

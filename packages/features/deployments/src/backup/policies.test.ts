@@ -13,11 +13,11 @@ async function start() {
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
-      const policies = createPolicies(
-        context,
-        () => undefined,
-        async (typed) => typed,
-      );
+      const policies = createPolicies(context, {
+        nodeOfTarget: () => undefined,
+        isDeployed: () => true,
+        checkWhole: async (whole) => whole,
+      });
       return { deployments: withResources([policies], { policies }) };
     },
   });
@@ -45,6 +45,7 @@ describeFormer(dataBackupPolicies, async () => {
     signed: `deployment-backup-policies\n${text}`,
     forged: { text: text.replace("true", "false") },
     spec: keeping(3),
+    backup: [{ name: "shop", policy }],
   };
 });
 

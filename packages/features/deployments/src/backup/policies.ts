@@ -6,26 +6,33 @@ import { formerPolicies } from "../migrations/backup-policies.ts";
 export type AppPolicy = DataBackupPolicy & { id: string };
 export type Policies = ResourceStore<AppPolicy>;
 
-/** @param checkTyped checks a policy of a home file */
+interface PolicyPorts {
+  readonly nodeOfTarget: (target: string) => NodeId | undefined;
+  readonly isDeployed: (name: string) => boolean;
+  /** Checks a policy of a home file or a backup. */
+  readonly checkWhole: (policy: AppPolicy) => Promise<AppPolicy>;
+}
+
 export function createPolicies(
   context: ResourceContext,
-  nodeOfTarget: (target: string) => NodeId | undefined,
-  checkTyped: (policy: AppPolicy) => Promise<AppPolicy>,
+  { checkWhole, isDeployed, nodeOfTarget }: PolicyPorts,
 ): Policies {
   return new ResourceStore(context, dataBackupPolicies, {
+    // A restored policy waits for its app, by when the lost nodes have their successors.
+    check: (policy, _before, call) => (call.isCarriedOver === true ? checkWhole(policy) : policy),
     isCautious: (policy) => policy?.enabled === true,
-    restorable(policy) {
+    restorable(policy, backup) {
       // A target implies its keeper, which may be another node by now.
       const keeper = policy.target === null ? policy.keeper : nodeOfTarget(policy.target);
       if (keeper === null || (keeper !== undefined && context.nodes.all().includes(keeper)))
         return { ...policy, keeper };
+      if (backup !== undefined && policy.target === null) return { ...policy, keeper: null };
       return "Its node or backup target is no longer in the mesh. Choose another place for the backups";
     },
-    file: { check: checkTyped },
+    file: { check: checkWhole },
     describe: ({ id }) => `Backup settings of the app ${id}`,
     recordKind: "deployment-backup-policy",
-    // They are saved with their apps.
-    backup: false,
+    backup: { labelOf: ({ id }) => `${id}/backups`, isSaved: ({ name }) => isDeployed(name) },
     formerly: formerPolicies,
   });
 }

@@ -1,6 +1,6 @@
 import { canonicalJson } from "@pi-controller/document";
 import type { CallContext } from "@pi-controller/procedures";
-import { fieldError, MeshError } from "@pi-controller/schema";
+import { fieldError, MeshError, parseInput } from "@pi-controller/schema";
 import type * as z from "zod";
 import type {
   AppliedDeployment,
@@ -31,7 +31,7 @@ import type { DeploymentStore, NewRevision } from "./deployment-store.ts";
 import { exportFile } from "./format/export.ts";
 import { parseFile } from "./format/file.ts";
 import { clustersOf, latestNumber } from "./history.ts";
-import type { DeploymentRequest } from "./model.ts";
+import { type DeploymentRequest, deploymentRequestSchema } from "./model.ts";
 import { nameOf } from "./names.ts";
 import type { PackageApiComponents } from "./package-api.ts";
 import { findPackage } from "./package-rules.ts";
@@ -158,7 +158,8 @@ export class DeploymentApi {
   }
 
   /** Deploys a request from a backup. */
-  restore(request: DeploymentRequest, call: CallContext): Promise<void> {
+  restore(definition: unknown, call: CallContext): Promise<void> {
+    const request = parseInput(deploymentRequestSchema, definition, "deployment");
     return this.#components.changes.run(async () =>
       this.#carryOut(await this.#propose(request, call, {}), call, false),
     );

@@ -52,7 +52,7 @@ export function createDeploymentRecords(context: ResourceContext): DeploymentRec
         ? context.calls.call(deleteDeployment, { id: name, deleteObjects: false }, call)
         : records.save(withoutEarlierDeletion(spec), call),
     recordKind: "deployment",
-    // They are saved as requests, after their packages.
+    // They are saved as requests, in `backup-part.ts`.
     backup: false,
     formerly: formerDeployments,
   });

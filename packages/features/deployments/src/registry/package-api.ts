@@ -53,7 +53,7 @@ export class PackageApi {
     const file = parseFile(source, (name, version) => findPackage(packages, name, version));
     if (file.package === undefined)
       throw new MeshError("INVALID_ARGUMENT", "The file defines no classes or functions. Apply it as an app");
-    const applied = await this.store(file.package, call, { dryRun });
+    const applied = await this.#store(file.package, call, dryRun);
     const warnings = [...file.warnings];
     const users = applied.change === "updated" ? usersOf([file.package], deployments.all()) : [];
     if (users.length > 0)
@@ -63,7 +63,7 @@ export class PackageApi {
     return { ...applied, warnings };
   }
 
-  store(added: Package, call: CallContext, { dryRun } = { dryRun: false }): Promise<AppliedPackage> {
+  #store(added: Package, call: CallContext, dryRun: boolean): Promise<AppliedPackage> {
     const { changes, packageStore } = this.#components;
     return changes.run(async () => {
       const applied = await packageStore.check(added);

@@ -67,7 +67,7 @@ export function packageOf({ definition, id: name, version }: PackageVersion): Pa
   return parseInput(packageSchema, { ...definition, name, version }, "package");
 }
 
-export function contentOf({ createdAtMs: _at, createdBy: _by, ...content }: StoredPackage): Package {
+function contentOf({ createdAtMs: _at, createdBy: _by, ...content }: StoredPackage): Package {
   return content;
 }
 

@@ -37,6 +37,7 @@ describeFormer(packageVersions, async () => {
     signed: `packages\n${text}`,
     forged: { text: text.replace("one", "two") },
     spec: described("one"),
+    backup: [{ name: "shop", version: "1.0", description: "one" }],
   };
 });
 

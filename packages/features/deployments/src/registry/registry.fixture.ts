@@ -10,7 +10,6 @@ import { VirtualClock } from "@pi-controller/runtime/testing";
 import { type Mock, onTestFinished, vi } from "vitest";
 import type { Plan } from "../contract/plan.ts";
 import type { ClusterReport } from "../rollout/unit-status.ts";
-import { RegistryBackup } from "./backup.ts";
 import { DeploymentApi } from "./deployment-api.ts";
 import { createDeploymentRecords } from "./deployment-records.ts";
 import { DeploymentStore } from "./deployment-store.ts";
@@ -109,7 +108,6 @@ export async function startNode(collections = new Map<string, Collection<object>
     reports,
     store,
     versions,
-    backup: new RegistryBackup(components, apis),
     records,
     collection,
     upload: (source: string) => apis.packages.apply({ source, dryRun: false }, admin),

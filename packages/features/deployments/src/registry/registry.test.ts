@@ -1,12 +1,10 @@
 // Packages and deployments through their APIs, on a mesh document in memory.
 
 import { hash } from "node:crypto";
-import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { MAIN, undo, withResources } from "@pi-controller/feature/resources";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { historyRows } from "../contract/deployments.ts";
 import type { ClusterReport } from "../rollout/unit-status.ts";
-import { restorePackage, savedSchema } from "./backup-format.ts";
 import { RecordWatch } from "./record-watch.ts";
 import { admin, app, startNode, users, userWith } from "./registry.fixture.ts";
 import type { Revision } from "./revisions.ts";
@@ -454,25 +452,4 @@ it("loads cluster services only once a deployment uses the cluster and the node 
   for (let version = 2; version < 9; version++) await apply(app(version), { clusters: ["home"] });
   expect([await loadsIn("home"), await loadsIn("edge"), await loadsIn("other")]).toEqual([true, true, false]);
   expect(await loadsIn("home", new Promise(() => {}))).toBe(false);
-});
-
-it("restores a backup into an empty mesh, dependencies first", async () => {
-  const old = await startNode();
-  await old.upload("name: base\nimage: base");
-  await old.upload(app(1));
-  await old.upload("name: base\nimage: base\ndependencies: [hello]");
-  await old.apply(app(1, "clusters: home"));
-  const saved = savedSchema.parse(JSON.parse(JSON.stringify(await old.backup.save())));
-
-  const { backup } = await startNode();
-  const call = (procedure: unknown, { definition }: { definition: unknown }) =>
-    procedure === restorePackage
-      ? backup.restorePackage(definition, admin)
-      : backup.restoreDeployment(definition, admin);
-  const request = { calls: { call }, context: admin } as unknown as PartRestoreRequest;
-  const { differences, names } = await backup.compare(saved, request);
-  expect(names).toEqual(["hello@1", "base@latest", "hello"]);
-  for (const difference of differences) if ("apply" in difference) await difference.apply();
-  expect(await backup.save()).toEqual(saved);
-  expect((await backup.compare(saved, request)).differences).toEqual([]);
 });

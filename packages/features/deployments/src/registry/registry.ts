@@ -3,7 +3,6 @@ import { MeshError } from "@pi-controller/schema";
 import { Planner } from "../planning/planner.ts";
 import type { DeploymentsComponents } from "../ports.ts";
 import { StatusReader } from "../rollout/status-reader.ts";
-import { RegistryBackup } from "./backup.ts";
 import { DeploymentApi } from "./deployment-api.ts";
 import type { DeploymentStore } from "./deployment-store.ts";
 import { PackageApi } from "./package-api.ts";
@@ -12,11 +11,10 @@ import type { PackageVersions } from "./package-versions.ts";
 
 const MAX_WAITING_CHANGES = 256;
 
-/** The interface used by the procedures and the backup part. */
+/** The interface used by the procedures. */
 export interface Registry {
   readonly packages: PackageApi;
   readonly deployments: DeploymentApi;
-  readonly backup: RegistryBackup;
 }
 
 export function createRegistry(
@@ -35,7 +33,5 @@ export function createRegistry(
       refusal: () => new MeshError("RESOURCE_EXHAUSTED", "Too many changes are queued. Try again shortly"),
     }),
   };
-  const packages = new PackageApi(components);
-  const deployments = new DeploymentApi(components);
-  return { packages, deployments, backup: new RegistryBackup(components, { packages, deployments }) };
+  return { packages: new PackageApi(components), deployments: new DeploymentApi(components) };
 }

@@ -6,22 +6,25 @@ import { parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import type { Entry } from "../registry/history.ts";
 
+type EntryHeader = Pick<Entry, "id" | "kind">;
+
 export const formerDeployments: Formerly = {
   sources: [entriesIn("deployment-revisions", "revision"), entriesIn("deployment-deletions", "deletion")],
-  async standalone(edit, history) {
-    const { deploymentOf, earlierEntries } = await import("../registry/history.ts");
-    const entryOf = ({ content, version }: Edit) => ({ ...(content?.["entry"] as Entry), version });
-    const entry = entryOf(edit);
-    const before = deploymentOf(edit.name, formerAncestorsOf(entry.id, history).map(entryOf));
-    return { ...edit.content, earlier: entry.kind === "deletion" ? [] : earlierEntries(before, entry, []) };
+  async standalone({ content }, history) {
+    return { ...content, earlier: formerDigestsBefore(content?.["entry"] as EntryHeader, history) };
   },
 };
 
-/** The old records that the one with this entry follows, oldest first. */
-export function formerAncestorsOf(entryId: string, history: readonly Edit[]): Edit[] {
+/** The digests of the old records that the one with this entry follows, from the latest deletion on. */
+export function formerDigestsBefore({ id, kind }: EntryHeader, history: readonly Edit[]): string[] {
   const formers = history.filter(({ record }) => "source" in record);
-  const own = formers.find(({ lineage }) => lineage?.writer === writerOf(entryId));
-  return formers.filter((edit) => own && hasSeen(own, edit)).sort((a, b) => a.version - b.version);
+  const own = formers.find(({ lineage }) => lineage?.writer === writerOf(id));
+  if (own === undefined || kind === "deletion") return [];
+  const ancestors = formers.filter((edit) => hasSeen(own, edit)).sort((a, b) => a.version - b.version);
+  const deletion = ancestors.findLastIndex(
+    ({ content }) => (content?.["entry"] as EntryHeader | undefined)?.kind === "deletion",
+  );
+  return ancestors.slice(Math.max(deletion, 0)).map(({ digest }) => digest);
 }
 
 function entriesIn(collection: string, kind: "deletion" | "revision") {

@@ -1,18 +1,13 @@
-// Deployments as resources. Every peer loads this file, so it parses only the fields that identify an entry.
+// Deployments as resources.
 import { MAIN, type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import { defineResource } from "@pi-controller/procedures/resource";
-import * as z from "zod";
 import { deleteDeployment } from "../contract/deployments.ts";
 import { formerDeployments } from "../migrations/deployments.ts";
+import { type DeploymentSpec, deploymentSpecSchema } from "./deployment-spec.ts";
+import { EarlierEdits } from "./earlier-edits.ts";
 
 const mayCreate = { verb: "create", resource: "deployments" } as const;
 const mayDelete = { verb: "delete", resource: "deployments" } as const;
-
-const entryHeaderSchema = z.looseObject({
-  kind: z.enum(["revision", "deletion"]),
-  number: z.int().min(1),
-  id: z.string(),
-});
 
 /** It is in no contract, because a revision has to be planned, which the standard procedures cannot do. */
 const deploymentRecords = defineResource({
@@ -20,20 +15,11 @@ const deploymentRecords = defineResource({
   noun: "app",
   limit: 10_000,
   page: "apps",
-  spec: z.strictObject({
-    name: z.string().max(256),
-    /** The latest revision or deletion. */
-    entry: entryHeaderSchema,
-    /** The entries that clusters may still need, oldest first. One that does not fit has only its header. A migrated record has no list. */
-    earlier: z.array(entryHeaderSchema).optional(),
-    /** Every cluster that the deployment has used. */
-    clusters: z.array(z.string()),
-  }),
+  spec: deploymentSpecSchema,
   verbs: [],
   rights: { get: { verb: "get", resource: "deployments" }, save: mayCreate, delete: mayDelete },
 });
 
-export type DeploymentSpec = z.output<typeof deploymentRecords.spec>;
 export type DeploymentRecords = ResourceStore<DeploymentSpec>;
 
 export function createDeploymentRecords(context: ResourceContext): DeploymentRecords {
@@ -47,15 +33,26 @@ export function createDeploymentRecords(context: ResourceContext): DeploymentRec
       isDeletion(spec)
         ? `If you still want that, run: pictl apps delete ${spec.name}`
         : `If you still want it, run: pictl apps undo ${spec.name} --overruled-id ${spec.entry.id}`,
-    saveAgain: (name, spec, call) =>
+    saveAgain: async (name, spec, call) =>
       spec === undefined
         ? context.calls.call(deleteDeployment, { id: name, deleteObjects: false }, call)
-        : records.save(withoutEarlierDeletion(spec), call),
+        : records.save({ ...spec, earlier: await earlierRevisionsOf(spec) }, call),
+    signedRecords: (standard) => ({
+      list: async () => [...(await standard.list()), ...(await earlier.signedRecords(describe))],
+    }),
     recordKind: "deployment",
     // They are saved as requests, in `backup-part.ts`.
     backup: false,
     formerly: formerDeployments,
   });
+  const earlier = new EarlierEdits(records);
+  /** A review shows only the latest entry, so it must not sign that a deletion of data, such as an overruled one, came before. */
+  async function earlierRevisionsOf(spec: DeploymentSpec): Promise<string[]> {
+    const edits = (await earlier.of(spec)).map(({ edit }) => edit);
+    return edits
+      .filter((edit) => records.specWith(edit)?.entry.kind === "revision")
+      .map(({ digest }) => digest);
+  }
   return records;
 }
 
@@ -67,14 +64,6 @@ export function isDeletion({ entry }: DeploymentSpec): boolean {
 export function clustersUsedBy(records: DeploymentRecords, name: string): string[] {
   const heads = records.log.headsOf({ id: name, part: MAIN });
   return [...new Set(heads.flatMap((edit) => records.specWith(edit)?.clusters ?? []))];
-}
-
-/** A review shows only the latest entry, so it must not sign a deletion of data. Nodes that have accepted that one look it up. */
-function withoutEarlierDeletion({ earlier, ...spec }: DeploymentSpec): DeploymentSpec {
-  const kept = earlier?.map((copy) =>
-    copy.kind === "deletion" ? { id: copy.id, kind: copy.kind, number: copy.number } : copy,
-  );
-  return { ...spec, ...(kept && { earlier: kept }) };
 }
 
 function describe({ entry, name }: DeploymentSpec): string {

@@ -1,17 +1,14 @@
+import { isDeepStrictEqual } from "node:util";
 import { type Edit, MAIN } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
 import { Emitter, Reconciler, type Service, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
 import { parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { planSchema } from "../contract/plan.ts";
-import { formerAncestorsOf } from "../migrations/deployments.ts";
 import type { DeploymentsContext } from "../ports.ts";
-import {
-  clustersUsedBy,
-  type DeploymentRecords,
-  type DeploymentSpec,
-  isDeletion,
-} from "./deployment-records.ts";
+import { clustersUsedBy, type DeploymentRecords, isDeletion } from "./deployment-records.ts";
+import type { DeploymentSpec } from "./deployment-spec.ts";
+import { EarlierEdits } from "./earlier-edits.ts";
 import { clustersOf, deploymentOf, type Entry, earlierEntries, latestNumber } from "./history.ts";
 import { deploymentRequestSchema } from "./model.ts";
 import { asStepOf } from "./package-store.ts";
@@ -75,6 +72,7 @@ export interface NewRevision
 export class DeploymentStore implements Deployments, Service {
   readonly name = "deployments";
   readonly #components: DeploymentStoreComponents;
+  readonly #earlier: EarlierEdits;
   readonly #deployments = new Map<string, StoredDeployment>();
   /** The names whose records have changed since they were read. */
   readonly #outdated = new Set<string>();
@@ -85,6 +83,7 @@ export class DeploymentStore implements Deployments, Service {
 
   constructor(components: DeploymentStoreComponents) {
     this.#components = components;
+    this.#earlier = new EarlierEdits(components.records);
     this.#changes = new Emitter((error) => components.logger.warn({ error }, "Could not read deployments"));
     this.#passes = new Reconciler(components, {
       pass: () => this.#readOutdated(),
@@ -95,13 +94,17 @@ export class DeploymentStore implements Deployments, Service {
   async start(): Promise<void> {
     const { records } = this.#components;
     await records.log.adopt();
-    for (const name of records.log.ids()) this.#outdated.add(name);
+    const read = (names: readonly string[]): void => {
+      for (const name of names) this.#outdated.add(name);
+      this.#passes.trigger();
+    };
     this.#subscriptions.add(
-      records.observe((name) => {
-        if (name !== undefined) this.#outdated.add(name);
-        this.#passes.trigger();
-      }),
+      records.observe((name) => read(name === undefined ? [] : [name])),
+      this.#earlier.observe(read),
+      // A theft withdraws earlier revisions.
+      records.context.trust.observe(() => read(records.log.ids())),
     );
+    read(records.log.ids());
     await this.#refresh();
     this.#isStarted = true;
   }
@@ -127,7 +130,7 @@ export class DeploymentStore implements Deployments, Service {
   /** The characters that the records take in the mesh document. */
   length(): number {
     const heads = this.#components.records.log.ids().flatMap((name) => this.#headsOf(name));
-    return heads.reduce((sum, { record }) => sum + JSON.stringify(record).length, 0);
+    return heads.reduce((sum, { record }) => sum + JSON.stringify(record).length, this.#earlier.length());
   }
 
   /**
@@ -156,10 +159,32 @@ export class DeploymentStore implements Deployments, Service {
   /** @returns its number @throws MeshError as `ResourceStore.edit` */
   addRevision({ inUse, ...content }: NewRevision, call: CallContext): Promise<number> {
     const { name } = content.request;
-    return this.#add(name, call, (common) => {
-      const entry = parseInput(newRevisionSchema, { ...common, kind: "revision", ...content }, "record");
-      const earlier = earlierEntries(this.get(name) ?? deploymentOf(name, []), entry, inUse);
-      return { entry, earlier: earlier.map((each) => ({ ...each })), clusters: clustersOf(content.plan) };
+    return this.#add(name, call, async (common) => {
+      const known = await this.#entriesOf(name);
+      const latest = known.at(-1);
+      let { fallback } = content;
+      // An entry that is up for review ends by being replaced, and so must not become the fallback.
+      if (latest && (await this.#components.records.log.problemOf(latest.edit)) !== undefined) {
+        known.pop();
+        if (latest.entry.kind === "revision" && latest.entry.number === fallback)
+          ({ fallback } = latest.entry);
+      }
+      const entry = parseInput(
+        newRevisionSchema,
+        { ...common, kind: "revision", ...content, fallback },
+        "record",
+      );
+      const kept = earlierEntries(
+        deploymentOf(
+          name,
+          known.map((each) => each.entry),
+        ),
+        [fallback, ...inUse],
+      );
+      const edits = known.filter((each) => kept.includes(each.entry)).map(({ edit }) => edit);
+      // They come first, so that no node sees the revision without them.
+      await this.#earlier.publish(edits);
+      return { entry, earlier: edits.map(({ digest }) => digest), clusters: clustersOf(content.plan) };
     });
   }
 
@@ -169,7 +194,7 @@ export class DeploymentStore implements Deployments, Service {
     scope: Pick<Deletion, "deletesObjects" | "deletesVolumes">,
     call: CallContext,
   ): Promise<void> {
-    await this.#add(name, call, (common) => ({
+    await this.#add(name, call, async (common) => ({
       entry: { ...common, kind: "deletion", ...scope },
       earlier: [],
       clusters: [],
@@ -186,7 +211,7 @@ export class DeploymentStore implements Deployments, Service {
     call: CallContext,
     complete: (
       common: Pick<Entry, "createdAtMs" | "createdBy" | "id" | "name" | "number">,
-    ) => Omit<DeploymentSpec, "name">,
+    ) => Promise<Omit<DeploymentSpec, "name">>,
   ): Promise<number> {
     const { newId, now, records } = this.#components;
     let number = 0;
@@ -198,7 +223,13 @@ export class DeploymentStore implements Deployments, Service {
         ((revisions.at(-1) ?? deletion)?.createdAtMs ?? -1) + 1,
       );
       number = this.nextNumber(name);
-      const spec = complete({ name, number, id: newId(), createdBy: call.requester.userName, createdAtMs });
+      const spec = await complete({
+        name,
+        number,
+        id: newId(),
+        createdBy: call.requester.userName,
+        createdAtMs,
+      });
       return { ...spec, name, clusters: [...new Set([...clustersUsedBy(records, name), ...spec.clusters])] };
     };
     await records.edit(name, update, asStepOf(call));
@@ -215,47 +246,51 @@ export class DeploymentStore implements Deployments, Service {
     // A Set's iterator also visits what is added meanwhile.
     for (const name of this.#outdated) {
       this.#outdated.delete(name);
-      const deployment = await this.#read(name);
-      const reported = this.get(name)?.overruled.map(({ id }) => id) ?? [];
-      if (deployment === undefined) this.#deployments.delete(name);
-      else this.#deployments.set(name, deployment);
-      this.#changes.emit([name]);
-      if (!this.#isStarted || deployment === undefined) continue;
-      for (const entry of deployment.overruled.filter(({ id }) => !reported.includes(id))) {
-        const lostPlan = entry.kind === "revision" ? entry.plan : undefined;
-        this.#components.onOverruled(entry, clustersOf(lostPlan, deployment.revisions.at(-1)?.plan));
-      }
+      this.#update(name, await this.#read(name));
+      // A full document must not hold up the deployments. The next change tries again.
+      await this.#earlier.reconcile(name).catch((error: unknown) => {
+        this.#components.logger.warn(
+          { deployment: name, error },
+          "Could not publish the earlier revisions of a deployment",
+        );
+      });
+    }
+  }
+
+  #update(name: string, deployment: StoredDeployment | undefined): void {
+    if (isDeepStrictEqual(deployment, this.get(name))) return;
+    const reported = this.get(name)?.overruled.map(({ id }) => id) ?? [];
+    if (deployment === undefined) this.#deployments.delete(name);
+    else this.#deployments.set(name, deployment);
+    this.#changes.emit([name]);
+    if (!this.#isStarted || deployment === undefined) return;
+    for (const entry of deployment.overruled.filter(({ id }) => !reported.includes(id))) {
+      const lostPlan = entry.kind === "revision" ? entry.plan : undefined;
+      this.#components.onOverruled(entry, clustersOf(lostPlan, deployment.revisions.at(-1)?.plan));
     }
   }
 
   async #read(name: string): Promise<StoredDeployment | undefined> {
-    const [winner, ...losers] = this.#headsOf(name);
-    if (winner === undefined) return undefined;
-    const carried = this.#entriesOf(winner, []);
-    const isWhole = winner.content?.["earlier"] !== undefined && !carried.includes(undefined);
-    const entries = isWhole ? carried : this.#entriesOf(winner, await this.#historyOf(name));
-    const readable = entries.filter((entry) => entry !== undefined);
-    const lost = losers.flatMap((edit) => this.#entryOf(edit) ?? []);
-    return readable.length === 0 ? undefined : deploymentOf(name, readable, lost);
+    const lost = this.#headsOf(name)
+      .slice(1)
+      .flatMap((edit) => this.#entryOf(edit) ?? []);
+    const entries = (await this.#entriesOf(name)).map(({ entry }) => entry);
+    return entries.length === 0 ? undefined : deploymentOf(name, entries, lost);
   }
 
-  /** The entries of an edit, oldest first, and undefined for each that is unknown. An unreadable edit leaves its parent in force. */
-  #entriesOf(edit: Edit, history: readonly Edit[]): (Entry | undefined)[] {
-    if (edit.content === null) return [];
-    const own = this.#entryOf(edit);
-    if (own === undefined) {
-      const parent = history.find(({ digest }) => digest === edit.parent);
-      return parent === undefined ? [undefined] : this.#entriesOf(parent, history);
+  /** The entries that count, oldest first. An unreadable edit leaves its parent in force. */
+  async #entriesOf(name: string, latest = this.#headsOf(name)[0]): Promise<{ edit: Edit; entry: Entry }[]> {
+    if (latest === undefined || latest.content === null) return [];
+    const [entry, spec] = [this.#entryOf(latest), this.#components.records.specWith(latest)];
+    if (entry === undefined || spec === undefined) {
+      const parent = (await this.#earlier.historyOf(name)).find(({ digest }) => digest === latest.parent);
+      return parent === undefined ? [] : this.#entriesOf(name, parent);
     }
-    const earlier = this.#components.records.specWith(edit)?.earlier;
-    if (earlier === undefined)
-      return [...formerAncestorsOf(own.id, history).map((each) => this.#entryOf(each)), own];
-    const known = history.flatMap((each) => this.#entryOf(each) ?? []);
-    const copies = earlier.map(
-      (copy) =>
-        entrySchema.safeParse({ ...copy, name: own.name }).data ?? known.find(({ id }) => id === copy.id),
-    );
-    return [...copies, own];
+    const earlier = (await this.#earlier.of(spec)).flatMap(({ edit, problem }) => {
+      const read = problem === undefined ? this.#entryOf(edit) : undefined;
+      return read === undefined ? [] : { edit, entry: read };
+    });
+    return [...earlier, { edit: latest, entry }];
   }
 
   /** @returns undefined if this release cannot read it */
@@ -266,14 +301,5 @@ export class DeploymentStore implements Deployments, Service {
 
   #headsOf(name: string): readonly Edit[] {
     return this.#components.records.log.headsOf({ id: name, part: MAIN });
-  }
-
-  /** A damaged history must not keep the latest revision from running. */
-  #historyOf(name: string): Promise<Edit[]> {
-    const { logger, records } = this.#components;
-    return records.log.history(name).catch((error: unknown) => {
-      logger.warn({ deployment: name, error }, "Could not read the earlier revisions of a deployment");
-      return [];
-    });
   }
 }

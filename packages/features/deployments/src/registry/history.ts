@@ -1,12 +1,10 @@
 // Pure rules for the histories of deployments.
-import { MAX_DEFINITION_LENGTH, storedLength } from "./quota.ts";
 import type { Deletion, Revision, StoredDeployment } from "./revisions.ts";
 
 /** The mesh document holds 8 MiB for all features, so histories are short. */
 export const MAX_REVISIONS = 5;
 
 export type Entry = Revision | Deletion;
-type EntryHeader = Pick<Entry, "id" | "kind" | "number">;
 
 /** @param entries oldest first @param lost the entries that a concurrent change has overruled */
 export function deploymentOf(
@@ -32,27 +30,17 @@ export function latestNumber(deployment: StoredDeployment | undefined): number {
 }
 
 /**
- * The earlier entries that the record of a new revision carries, oldest first. A cluster that was away needs them to roll back,
- * or to carry out a deletion. A revision that does not fit has only its header, and nodes look it up in their own history.
+ * The earlier entries that the record of a new revision names. A cluster that was away needs them to roll back, or to carry out a deletion.
  *
- * @param inUse the numbers of the revisions that a cluster still runs
+ * @param needed the numbers of its fallback, and of the revisions that a cluster still runs
  */
 export function earlierEntries(
   { deletion, revisions }: Pick<StoredDeployment, "deletion" | "revisions">,
-  next: Omit<Revision, "version">,
-  inUse: readonly number[],
-): (Entry | EntryHeader)[] {
-  const numbered = (number: number | undefined) => revisions.filter((each) => each.number === number);
-  const recent = revisions.slice(1 - MAX_REVISIONS).toReversed();
-  const kept = new Map<Revision, Revision | EntryHeader>();
-  let room = MAX_DEFINITION_LENGTH - storedLength(next);
-  for (const revision of new Set([...[next.fallback, ...inUse].flatMap(numbered), ...recent])) {
-    const { id, kind, number } = revision;
-    const copy = storedLength(revision) <= room ? revision : { id, kind, number };
-    kept.set(revision, copy);
-    room -= storedLength(copy);
-  }
-  return [...(deletion ? [deletion] : []), ...revisions.flatMap((revision) => kept.get(revision) ?? [])];
+  needed: readonly (number | undefined)[],
+): Entry[] {
+  const recent = revisions.slice(1 - MAX_REVISIONS);
+  const kept = revisions.filter((revision) => recent.includes(revision) || needed.includes(revision.number));
+  return deletion === undefined ? kept : [deletion, ...kept];
 }
 
 /** The clusters in which any of the plans has a unit. */

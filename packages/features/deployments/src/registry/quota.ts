@@ -1,12 +1,12 @@
 import { MeshError } from "@pi-controller/schema";
 
 /** A record of the mesh document holds 64 Ki characters, including the signature. */
-export const MAX_DEFINITION_LENGTH = 56 * 1024;
+const MAX_DEFINITION_LENGTH = 56 * 1024;
 /** Half of the mesh document, so that the roster and the other features always have room. */
 export const MAX_TOTAL_LENGTH = 4 * 1024 * 1024;
 
 /** A record holds the JSON text as a string, which escapes it once more. */
-export function storedLength(value: object): number {
+function storedLength(value: object): number {
   return JSON.stringify(JSON.stringify(value)).length;
 }
 

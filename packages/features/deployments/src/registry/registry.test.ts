@@ -184,17 +184,6 @@ describe("deployments", () => {
     expect([deletion?.number, ...revisions.map(({ number }) => number)]).toEqual([2, 3, 5, 6, 7, 8, 9]);
   });
 
-  it("keep revisions that are too large to share a record on the nodes that have seen them", async () => {
-    const node = await startNode();
-    const env = JSON.stringify({ A: "x".repeat(10_000), B: "x".repeat(10_000) });
-    for (const version of [1, 2, 3]) await node.apply(app(version, `env: ${env}`));
-    const numbersAt = ({ store }: Node) => store.get("hello")?.revisions.map(({ number }) => number);
-    expect([numbersAt(node), numbersAt(await startNode(node.collections))]).toEqual([
-      [1, 2, 3],
-      [2, 3],
-    ]);
-  });
-
   it("can be deleted by a user who may not create them", async () => {
     const { apply, deployments } = await startNode();
     for (const version of [1, 2]) await apply(app(version));
@@ -286,21 +275,23 @@ describe("the signed records of a deployment", () => {
     const listed = await listedAt(late);
     expect(listed).toMatchObject([{ description: "App hello (revision 3)", isInEffect: false }]);
     await listed[0]?.keep(admin);
+    for (const earlier of (await listedAt(late)).slice(1)) await earlier.keep(admin);
     await late.context.clock.advance(1);
     expect(late.deployments.history("hello").items.map(({ number }) => number)).toEqual([3, 2, 1]);
   });
 
-  it("do not bring a forged deletion of the app's data with them when a user keeps them", async () => {
-    const node = await startNode();
-    await node.apply(app(1));
-    const common = { name: "hello", number: 1, id: "x", version: 1, createdBy: "ada", createdAtMs: 1 };
-    const deletion = { ...common, kind: "deletion", deletesObjects: true, deletesVolumes: true };
-    await forge(node, (text) =>
-      withNumber(2)(text).replace('"earlier":[]', `"earlier":[${JSON.stringify(deletion)}]`),
-    );
+  it("do not bring an overruled deletion of the app's data with them when a user keeps them", async () => {
+    const [node, other] = [await startNode(), await startNode()];
+    for (const each of [node, other]) await each.apply(app(1));
+    await other.deployments.delete({ id: "hello", deleteObjects: true }, admin);
+    const { digest, record } = headsAt(other)[0] ?? expect.unreachable();
+    await forge(node, (text) => withNumber(3)(text).replace('"earlier":[]', `"earlier":["${digest}"]`));
+    await node
+      .collection({ name: "earlier-deployment-edits" })
+      .put(`hello/${digest}`, { name: "hello", digest, record });
     await (await listedAt(node)).at(-1)?.keep(admin);
     await node.context.clock.advance(1);
-    expect(node.store.get("hello")).toMatchObject({ revisions: [{ number: 2 }], deletion: undefined });
+    expect(node.store.get("hello")).toMatchObject({ revisions: [{ number: 3 }], deletion: undefined });
   });
 
   it("are removed by a deletion that clusters carry out", async () => {

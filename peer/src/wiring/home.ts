@@ -17,13 +17,7 @@ import { historyFeature } from "@pi-controller/history";
 import { type BootLevelsFeature, bootLevelsFeature } from "@pi-controller/machine";
 import { type MqttFeature, mqttFeature } from "@pi-controller/mqtt";
 import type { PinsFeature } from "@pi-controller/pins";
-import {
-  type RuleSignaturesPorts,
-  type RulesFeature,
-  type RulesPorts,
-  ruleSignaturesFeature,
-  rulesFeature,
-} from "@pi-controller/rules";
+import { type RulesFeature, type RulesPorts, rulesFeature } from "@pi-controller/rules";
 import { createRule, updateRule } from "@pi-controller/rules/contract";
 import { type Rule, rulesAllow } from "@pi-controller/schema";
 import { sensorsFeature } from "@pi-controller/sensors";
@@ -43,7 +37,7 @@ import { createTemplates } from "./templates.ts";
 export interface HomePorts {
   readonly jobs: {
     readonly sensorCommands: NonNullable<DevicesPorts["commands"]>;
-    readonly triggers: RulesPorts["jobs"] & RuleSignaturesPorts["jobs"];
+    readonly triggers: Required<RulesPorts["jobs"]>;
   };
   readonly pins: PinsFeature["local"];
   readonly reservationsOf: NonNullable<DevicesPorts["reservationsOf"]>;
@@ -62,7 +56,6 @@ export interface HomeFeatures {
   readonly devices: ReturnType<typeof devicesFeature>;
   readonly history: Feature;
   readonly mqtt: Feature;
-  readonly ruleSignatures: Feature;
   readonly rules: RulesFeature;
   readonly sensors: Feature;
   readonly templates: TemplatesFeature;
@@ -158,10 +151,6 @@ export function createHomeFeatures(member: Member, context: ContextFactory, port
     history,
     alerts,
     rules,
-    ruleSignatures: ruleSignaturesFeature(rulesContext, {
-      ...portsOfRules,
-      isStopping: (node, name) => rules.isStopping(node, name),
-    }),
     mqtt,
     templates,
     views,

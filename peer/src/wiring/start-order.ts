@@ -57,7 +57,6 @@ export const START_ORDER = {
     location: "rules follow sunrise and sunset",
     timeZone: "rules fire at local times",
   },
-  ruleSignatures: {},
   templates: { devices: "they make devices", rules: "they make rules" },
   mqtt: { devices: "it publishes their states", rules: "it publishes their alarms" },
   views: {},

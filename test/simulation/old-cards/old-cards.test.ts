@@ -20,9 +20,8 @@ import { contextOf } from "@pi-controller/pins/testing";
 import { createRule, deleteRule, enableRule, getRule, ruleSpecSchema } from "@pi-controller/rules/contract";
 import { encodePage } from "@pi-controller/runtime";
 import { describe, expect, it } from "vitest";
-import { signedOf } from "../../../packages/features/rules/src/change.ts";
 import { deleteAtNode, disableAtNode } from "../../../packages/features/rules/src/messages.ts";
-import { signText } from "../../../packages/features/rules/src/signing.ts";
+import { signText } from "../../../packages/features/rules/src/migrations/text-signatures.fixture.ts";
 import { rulesOn } from "../outputs/home-features.ts";
 import { House } from "./house.ts";
 
@@ -69,7 +68,7 @@ async function changedHouse({ leavesRecords } = { leavesRecords: true }) {
   });
   if (leavesRecords) await house.call(createRule, evening);
   else {
-    const { signature, text } = signedOf(await signText(evening, node, contextOf("ada")));
+    const { signature, text } = await signText(evening, node, contextOf("ada"));
     const stamp = { author: "ada", revision: "first", updatedAt: new Date(0).toISOString() };
     const rules = [...rulesOn(house.pi), { ...stamp, spec: evening, signature, text, jobGrants: {} }];
     house.pi.disk.writeFile("rules.json", encodePage(JSON.stringify({ rules })));

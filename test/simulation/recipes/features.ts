@@ -11,12 +11,7 @@ import { type PageFile, pageFile } from "@pi-controller/history/testing";
 import { pinsFeature } from "@pi-controller/pins";
 import { type PowerFeature, type PowerPorts, powerFeature } from "@pi-controller/power";
 import type { PowerAction } from "@pi-controller/power/contract";
-import {
-  type RulesFeature,
-  type RulesPorts,
-  ruleSignaturesFeature,
-  rulesFeature,
-} from "@pi-controller/rules";
+import { type RulesFeature, type RulesPorts, rulesFeature } from "@pi-controller/rules";
 import { createRule, updateRule } from "@pi-controller/rules/contract";
 import type { Clock } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
@@ -113,13 +108,8 @@ export function createFeatures(peer: PeerParts, surroundings: Surroundings) {
   };
   const rulesContext = contextOf(manifests.rules);
   const rules: RulesFeature = rulesFeature(rulesContext, ports);
-  const ruleSignatures = ruleSignaturesFeature(rulesContext, {
-    ...ports,
-    jobs: { ...ports.jobs, grantDigestOf: (job) => job },
-    isStopping: (id, name) => rules.isStopping(id, name),
-  });
   const alerts = withResources([channels.resources], { services: [alerting], channels });
-  return { pins, devices, history, alerts, rules, ruleSignatures, power };
+  return { pins, devices, history, alerts, rules, power };
 }
 
 /** A peer that crashes leaves its files open, and Node throws when it collects such a handle. Closing writes nothing. */

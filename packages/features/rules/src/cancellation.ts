@@ -8,7 +8,7 @@ import { textBeforeFormer } from "./migrations/changes.ts";
 import type { RulesComponents } from "./ports.ts";
 import { awaitedCopies, type RuleState } from "./progress.ts";
 import type { RuleChanges } from "./rule-changes.ts";
-import { signRule } from "./signing.ts";
+import { withGrants } from "./signing.ts";
 
 type Components = RulesComponents & { readonly changes: Pick<RuleChanges, "onNodes"> };
 
@@ -39,7 +39,7 @@ export async function earlierEdit(
   const earlier = textOf(saved) ?? (isStillRun ? applied : undefined) ?? former;
   if (earlier) {
     const { followsZone, node, spec } = earlier;
-    const rule = await signRule(components, spec, node, call);
+    const rule = await withGrants(components, spec, node, call);
     return { name, action: "update", rule: { ...rule, ...(followsZone && { followsZone }) } };
   }
   const isCreation = first?.spec?.action === "create" && Object.keys(first.edit.holders ?? {}).length === 0;

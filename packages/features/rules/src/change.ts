@@ -4,10 +4,11 @@ import { canonicalJson } from "@pi-controller/document";
 import { appliedSchema, isUnreadable, type Wanted } from "@pi-controller/feature/resources";
 import { stateMap } from "@pi-controller/feature/state";
 import type { Access, NodeId } from "@pi-controller/schema";
-import { blocksOf, type ChangedRule, type RuleEdit, type RuleSpec } from "./contract/index.ts";
-import type { Submission } from "./messages.ts";
+import { blocksOf, type RuleEdit, type RuleSpec } from "./contract/index.ts";
+import type { Proposal, Submission } from "./messages.ts";
 import { withOnStale } from "./migrations/old-copies.ts";
 import { olderNodesOf } from "./migrations/older-nodes.ts";
+import { signedTextIn } from "./migrations/text-signatures.ts";
 import { type PlacedRule, type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
 
 /** An edit's content, or a deletion. */
@@ -20,6 +21,8 @@ export interface Change extends Request {
   readonly author: string;
   readonly savedAt: string;
   readonly olderNodes: readonly NodeId[] | undefined;
+  /** What its nodes store with the rule, as evidence. */
+  readonly signed: SignedRule | undefined;
 }
 
 /** What a cancellation goes back to, with one of its nodes. */
@@ -37,6 +40,7 @@ export function requestOf(name: string, spec: RuleEdit | undefined): Request {
 /** Rules cannot be renamed, so a rule's id is its name. */
 export function changeOf(wanted: Wanted<RuleEdit>): Change {
   const { edit, id, spec } = wanted;
+  const { record } = edit;
   return {
     // An update without a text leaves each node with what it has.
     ...requestOf(id, isUnreadable(wanted) ? { name: id, action: "update" } : spec),
@@ -44,6 +48,7 @@ export function changeOf(wanted: Wanted<RuleEdit>): Change {
     author: edit.changedBy,
     savedAt: edit.changedAt,
     olderNodes: olderNodesOf(edit),
+    signed: "former" in record ? signedTextIn(record.former) : { ...record, jobGrants: {} },
   };
 }
 
@@ -55,29 +60,23 @@ export function specOfChange({ name, rule }: Pick<Request, "name" | "rule">): Pl
   return spec?.name === name ? spec : undefined;
 }
 
-export function signedOf({ body, jobGrants, signature }: ChangedRule): SignedRule {
-  return { text: JSON.stringify(body), signature, jobGrants };
-}
-
 /** The nodes that are to have a change's text, beginning with its lead. */
 export function targetsOf({ rule }: Pick<Request, "rule">): readonly NodeId[] {
   return rule?.nodes ?? [];
 }
 
-/** Undefined unless the node is one of the targets. Only the lead gets the grants. */
-export function submissionFor(
+/** What a node checks before the edit is signed. Undefined unless the node is one of the targets. */
+export function proposalFor(
   { name, rule }: Pick<Request, "name" | "rule">,
   node: NodeId,
-): Submission | undefined {
-  if (rule?.nodes.includes(node) !== true) return undefined;
-  const { followsZone, nodes } = rule;
-  return {
-    ...signedOf(rule),
-    name,
-    node,
-    ...(followsZone && { followsZone }),
-    ...(node !== nodes[0] && { jobGrants: {} }),
-  };
+): Proposal | undefined {
+  return rule?.nodes.includes(node) === true ? { name, node, text: JSON.stringify(rule.body) } : undefined;
+}
+
+/** Undefined unless the node is one of the targets. */
+export function submissionFor({ name, rule, signed }: Change, node: NodeId): Submission | undefined {
+  if (signed === undefined || rule?.nodes.includes(node) !== true) return undefined;
+  return { ...signed, name, node, followsZone: rule.followsZone };
 }
 
 /** What a node is to have once it has applied a change. @param held what it has now */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { canonicalJson } from "@pi-controller/document";
 import {
   countDown,
@@ -13,15 +14,7 @@ import { type CallContext, demand, endDryRun, requireRevision } from "@pi-contro
 import { fieldError, MeshError, type NodeId, problemText } from "@pi-controller/schema";
 import { NEEDS_PENDING, NODE_DOWN } from "@pi-controller/schema/save-pending";
 import { earlierEdit } from "./cancellation.ts";
-import {
-  digestOfSpec,
-  fingerprintOf,
-  type Request,
-  requestOf,
-  rightToMake,
-  specOfChange,
-  targetsOf,
-} from "./change.ts";
+import { type Request, requestOf, rightToMake, specOfChange } from "./change.ts";
 import { placeProblems } from "./check-condition.ts";
 import { checkDeletion } from "./check-deletion.ts";
 import { checkFailsSafe, checkFormulas, checkRule } from "./check-rule.ts";
@@ -46,7 +39,15 @@ import { withOnStale } from "./migrations/old-copies.ts";
 import { forgetWithdrawals } from "./migrations/withdrawals.ts";
 import { awaitSequence, deleteAt, disableAt, hasCode } from "./node-calls.ts";
 import type { RulesComponents } from "./ports.ts";
-import { awaitedCopies, type RuleState } from "./progress.ts";
+import {
+  awaitedCopies,
+  copiesOf,
+  notFound,
+  type RuleState,
+  revisionOf,
+  verifiedSpecOf,
+  verifiedTextOf,
+} from "./progress.ts";
 import {
   type Copies,
   currentSpec,
@@ -56,11 +57,12 @@ import {
   type PlacedSpec,
   withoutPlacement,
 } from "./published.ts";
+import { requireReviewed } from "./renewal.ts";
 import { demandEffects, deviceOfRule, mayDeleteWithoutGrants } from "./rights.ts";
 import { requireMeshRoom } from "./room.ts";
 import type { RuleChanges } from "./rule-changes.ts";
 import { divide, nodesWatchedBy } from "./shares.ts";
-import { signRule, signText } from "./signing.ts";
+import { withGrants } from "./signing.ts";
 
 export interface EditorComponents extends RulesComponents {
   readonly changes: RuleChanges;
@@ -76,6 +78,8 @@ interface SaveOptions {
   readonly isConfirmed?: boolean;
   /** The nodes that this request has already found not to answer. */
   readonly absentNodes?: readonly NodeId[];
+  /** Set for a renewal. */
+  readonly reviewed?: PlacedSpec;
 }
 
 /** Changes rules at the node that the user is connected to: only that node can sign for them. */
@@ -140,20 +144,28 @@ export class Editor {
       );
     }
     const spec = verified ?? (await this.#definitionOf(copiesOf(state), call));
-    return this.update({ ...spec, enabled: true }, { ...options, absentNodes }, rest());
+    const { reviewed } = options;
+    if (reviewed !== undefined) requireReviewed(state, { reviewed, spec, timeZone: timeZone() });
+    // A renewal must not enable a rule that was disabled while its nodes were asked.
+    const unchanged = reviewed && { ifMatch: [revisionOf(state)], tell: () => {} };
+    return this.update({ ...spec, enabled: true }, { ...options, absentNodes }, { ...rest(), ...unchanged });
+  }
+
+  /** Makes the caller the author of a rule that they have reviewed, with an edit that changes nothing else. */
+  renew(reviewed: PlacedSpec, call: CallContext): Promise<unknown> {
+    const { name } = reviewed;
+    demand(call.requester, rightToMake({ action: "update", name }));
+    return this.enable(name, { allowPending: true, isConfirmed: true, reviewed }, call);
   }
 
   async disable(name: string, call: CallContext): Promise<Answers> {
     const state = this.#existing(name, call);
     this.#demandControl(state, call);
     const spec = verifiedTextOf(state);
-    const { followsZone, nodes: [lead] = [] } = state.change?.rule ?? {};
-    // The text is kept, so that the rule can be enabled while its node is off. Without a signature it is still disabled.
-    const rule =
-      spec && lead !== undefined
-        ? await signText({ ...spec, enabled: false }, lead, call).catch(() => undefined)
-        : undefined;
-    const request = rule && { rule: { ...rule, ...(followsZone && { followsZone }) } };
+    const earlier = state.change?.rule;
+    // The text is kept, so that the rule can be enabled while its node is off.
+    const request = spec &&
+      earlier && { rule: { ...earlier, body: { ...earlier.body, enabled: false }, jobGrants: {} } };
     const delivery = this.#delivery(state, { name, action: "disable", ...request }, call, {
       mayWaitFor: () => true,
     });
@@ -315,9 +327,10 @@ export class Editor {
     const spec = await this.checked(request, call, before);
     this.#demandControl(state, call, spec);
     if (needsPassword(spec) && options.isConfirmed !== true) await this.#confirm(options.password, call);
-    const signed = await this.#placeAndSign(spec, latest?.node ?? nodes.self, call);
-    const rule = this.#followsZone(request, latest) ? { ...signed, followsZone: true as const } : signed;
-    const edit: RuleEdit = { name: spec.name, action: latest === undefined ? "create" : "update", rule };
+    const placed = await this.#place(spec, latest?.node ?? nodes.self, options, call);
+    const rule = this.#followsZone(request, latest) ? { ...placed, followsZone: true as const } : placed;
+    const action = latest === undefined ? "create" : "update";
+    const edit: RuleEdit = { name: spec.name, action, rule, ...(options.reviewed && { isRenewal: true }) };
     requireMeshRoom(
       changes.onNodes.all().flatMap((each) => each.spec ?? []),
       edit,
@@ -437,13 +450,20 @@ export class Editor {
   }
 
   /** @param fallback the node for a rule that names neither a node nor a device */
-  #placeAndSign(spec: RuleSpec, fallback: NodeId, call: CallContext): Promise<ChangedRule> {
+  #place(
+    spec: RuleSpec,
+    fallback: NodeId,
+    { reviewed }: SaveOptions,
+    call: CallContext,
+  ): Promise<ChangedRule> {
     const { devices, newId, nodes } = this.#components;
     const watched = nodesWatchedBy(spec, devices);
     const candidates = [fallback, nodes.self, ...nodes.all().filter((node) => nodes.isAlive(node))];
     const shares = divide(spec, devices, candidates.find((node) => !watched.includes(node)) ?? fallback);
-    const placed = shares.length > 1 ? { ...spec, placement: { version: newId(), shares } } : spec;
-    return signRule(this.#components, placed, shares[0].node, call);
+    // An old card compares versions, and must not take a renewal for a change.
+    const kept = isDeepStrictEqual(shares, reviewed?.placement?.shares) ? reviewed?.placement : undefined;
+    const placed = shares.length > 1 ? { ...spec, placement: kept ?? { version: newId(), shares } } : spec;
+    return withGrants(this.#components, placed, shares[0].node, call);
   }
 }
 
@@ -463,36 +483,4 @@ function isDisabledWithoutEdit({ change, intended }: RuleState): boolean {
   const isShown =
     change !== undefined && (change.action === "disable" || specOfChange(change)?.enabled === false);
   return !isShown && intended.some(({ spec }) => !spec.enabled);
-}
-
-/** For entity tags. It follows the text, so that it also changes with an edit that has left no record, and not when a node applies one. */
-export function revisionOf(state: RuleState): string {
-  return digestOfSpec(withoutPlacement(copiesOf(state)[0].spec)).slice(0, 16);
-}
-
-/** @throws MeshError NOT_FOUND */
-export function copiesOf({ intended, name }: Pick<RuleState, "intended" | "name">): Copies {
-  const [latest, ...others] = latestFirst(intended);
-  if (latest === undefined) throw notFound(name);
-  return [latest, ...others];
-}
-
-/** The text of the latest change, unless a node has since been given another one without a record. */
-export function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | undefined {
-  const spec = change && specOfChange(change);
-  if (change === undefined || spec === undefined) return undefined;
-  const isCurrent = intended.every(
-    (copy) => targetsOf(change).includes(copy.node) && fingerprintOf(copy.spec) === fingerprintOf(spec),
-  );
-  return isCurrent ? spec : undefined;
-}
-
-/** Like `verifiedTextOf`, but as users see the rule. */
-export function verifiedSpecOf(state: RuleState, meshZone: string | undefined): RuleSpec | undefined {
-  const spec = verifiedTextOf(state);
-  return spec && withoutPlacement(currentSpec({ ...state.change?.rule, spec }, meshZone));
-}
-
-function notFound(name: string): MeshError {
-  return new MeshError("NOT_FOUND", `There is no rule named ${name}`);
 }

@@ -1,5 +1,5 @@
 import type { DeviceUse, MeshAlarms } from "@pi-controller/device-model";
-import type { Feature, FeatureContext } from "@pi-controller/feature";
+import type { Feature, FeatureContext, SignedRecordSource } from "@pi-controller/feature";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import type { NewerCopy } from "@pi-controller/feature/old-card";
@@ -12,6 +12,7 @@ import { blocksOf, devicesOf, neededInputsOf, outputsOf, usesOf } from "./contra
 import type { DeviceChange } from "./follow-devices.ts";
 import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
+import { signedWithdrawals } from "./migrations/withdrawals.ts";
 import type { LocalRules } from "./node/local-rules.ts";
 import { LostRules } from "./node/lost-rules.ts";
 import type { RuleFile } from "./node/rule-file.ts";
@@ -19,9 +20,10 @@ import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
 import type { Mandate, PowerRequest } from "./power-mandate.ts";
 import { ruleProblems } from "./problems/source.ts";
 import { ruleProcedures } from "./procedures.ts";
-import { type PlacedRule, REPORTS, rulesCollection } from "./published.ts";
+import { type PlacedRule, publishedRules, REPORTS, rulesCollection } from "./published.ts";
 import type { Registry } from "./registry.ts";
 import { RuleChanges } from "./rule-changes.ts";
+import type { SignedRules } from "./signed-rules.ts";
 import type { TemplateRules } from "./template-instances.ts";
 
 export interface RulesFeature extends Feature {
@@ -44,8 +46,6 @@ export interface RulesFeature extends Feature {
   follow(change: DeviceChange, call: CallContext): Promise<string[]>;
   /** Resolves once this node has tried the changes of rules that it has now. Never rejects. */
   catchUp(): Promise<void>;
-  /** See `RuleSignaturesPorts.isStopping`. */
-  isStopping(node: NodeId, name: string): boolean;
   /** See `verifyMandate`. */
   mandate(request: PowerRequest): Promise<Mandate>;
   forTemplates(): Promise<TemplateRules>;
@@ -117,15 +117,11 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
     loadedRegistry ??= new module.Registry({ ...components, changes });
     return loadedRegistry;
   };
+  const withdrawals = signedWithdrawals(context);
   return withResources([changes.store], {
     ...partsOfChanges(changes, components),
     ...partsForTemplates({ ...components, local: () => local.load() }),
     started: () => started.promise.then(({ wereOutputsKept }) => (wereOutputsKept ? undefined : caughtUp())),
-    async follow(change, call) {
-      if (changes.intended().length === 0 && change.removedNode === undefined) return [];
-      const { followDevices } = await import("./follow-devices.ts");
-      return followDevices({ ...components, changes }, change, call);
-    },
     catchUp: () => changes.onNodes.catchUp(),
     alarms: meshAlarms({
       ...context,
@@ -134,7 +130,8 @@ export function rulesFeature(context: Context, ports: RulesPorts): RulesFeature 
       isSuspended: (name) => local.loaded?.find(name)?.status === "suspended",
     }),
     procedures: [...ruleProcedures(registry, () => local.load()), ...changes.onNodes.procedures],
-    services: [local, changes, stored],
+    services: [local, changes, stored, withdrawals],
+    signedRecords: [...signedRuleSources({ ...components, changes, registry }), withdrawals],
     problems: ruleProblems({
       ...components,
       lostRules,
@@ -166,7 +163,7 @@ function hasStoredRules({ state }: Context): boolean {
 function partsOfChanges(
   changes: RuleChanges,
   components: Context & RulesPorts,
-): Pick<RulesFeature, "blocks" | "isInUse" | "isStopping" | "mandate" | "references" | "uses"> {
+): Pick<RulesFeature, "blocks" | "follow" | "isInUse" | "mandate" | "references" | "uses"> {
   return {
     blocks(removedNode) {
       const stranded = removedNode === undefined ? [] : changes.strandedOn(removedNode);
@@ -177,17 +174,29 @@ function partsOfChanges(
         changes.afterStops().map(({ spec }) => spec),
         components.rights,
       ),
+    async follow(change, call) {
+      if (changes.intended().length === 0 && change.removedNode === undefined) return [];
+      const { followDevices } = await import("./follow-devices.ts");
+      return followDevices({ ...components, changes }, change, call);
+    },
     async mandate(request) {
       const { verifyMandate } = await import("./power-mandate.ts");
       return verifyMandate(components, request, changes.stateOf(request.rule).change);
     },
     isInUse: () => changes.intended().length > 0,
     references: () => changes.intended().map(referencesOf),
-    isStopping: (node, name) =>
-      !changes
-        .afterStops()
-        .some((copy) => copy.node === node && copy.spec.name === name && copy.spec.enabled),
   };
+}
+
+function signedRuleSources(components: ConstructorParameters<typeof SignedRules>[0]): SignedRecordSource[] {
+  const load = async (): Promise<SignedRules | undefined> =>
+    publishedRules(components).length === 0
+      ? undefined
+      : new (await import("./signed-rules.ts")).SignedRules(components);
+  return [
+    { kind: "rule", list: async () => (await load())?.rules() ?? [] },
+    { kind: "rule-job", list: async () => (await load())?.grants() ?? [] },
+  ];
 }
 
 function partsForTemplates(

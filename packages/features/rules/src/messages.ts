@@ -3,7 +3,7 @@ import { procedure, type Right } from "@pi-controller/procedures/contract";
 import { type NodeId, nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { explanationSchema, ruleNameSchema, ruleSchema } from "./contract/index.ts";
-import { ruleRecordSchema, signedRuleSchema } from "./published.ts";
+import { type PublishedRule, type SignedRule, signedRuleSchema } from "./published.ts";
 
 const at = ({ node }: { node: NodeId }): NodeId => node;
 const target = z.strictObject({ node: nodeIdSchema, name: ruleNameSchema });
@@ -11,21 +11,22 @@ const savedSchema = z.object({ rule: ruleSchema, revision: z.string().max(64) })
 export type Saved = z.infer<typeof savedSchema>;
 const may = (verb: Right["verb"]): Right => ({ verb, resource: "rules", name: "name" });
 
-const submissionSchema = target.extend({
-  ...signedRuleSchema.shape,
-  followsZone: ruleRecordSchema.shape.followsZone,
-});
-export type Submission = z.infer<typeof submissionSchema>;
+/** A rule that nobody has signed yet, as JSON. */
+const proposalSchema = target.extend({ text: signedRuleSchema.shape.text });
+export type Proposal = z.infer<typeof proposalSchema>;
+
+export type Submission = Proposal & SignedRule & Pick<PublishedRule, "followsZone">;
 
 export interface Replacement extends Submission {
   /** The revision that the node must still have, or null for none. */
   readonly replaces?: string | null;
+  readonly isRenewal?: boolean | undefined;
 }
 
 export const checkAddAtNode = procedure({
   name: "rule-node.check-add",
   summary: "Check that this node would store a new rule",
-  input: submissionSchema,
+  input: proposalSchema,
   output: z.null(),
   right: { verb: "create", resource: "rules" },
   effect: "read",
@@ -35,7 +36,7 @@ export const checkAddAtNode = procedure({
 export const checkReplaceAtNode = procedure({
   name: "rule-node.check-replace",
   summary: "Check that this node would store a changed rule",
-  input: submissionSchema,
+  input: proposalSchema,
   output: z.null(),
   right: may("update"),
   effect: "read",
@@ -49,15 +50,6 @@ export const checkDeleteAtNode = procedure({
   output: z.null(),
   right: may("delete"),
   effect: "read",
-  at,
-});
-
-export const renewAtNode = procedure({
-  name: "rule-node.renew",
-  summary: "Replace the signatures of an unchanged rule, without restarting it",
-  input: submissionSchema,
-  output: savedSchema,
-  right: may("update"),
   at,
 });
 

@@ -427,13 +427,11 @@ it.each([
   expect(home.isOn(output)).toBe(false);
 });
 
-it("lists the signatures inside a pending change, so that they outlive a change of password", async () => {
+it("lists a pending edit with its job grants, so that they outlive a change of password", async () => {
   const home = await shedOff();
-  await save(home, edited);
-  const [change] = changesIn(home).all();
-  const { rule } = ruleResource.spec.parse(change?.content);
-  const listed = await home.peer(HOUSE).features.rules.signedRecords?.[0]?.list();
-  expect(listed).toMatchObject(
-    [change, rule].map((each) => ({ signature: each?.signature, problem: undefined })),
-  );
+  await save(home, when(closed, set("pump", "on"), { type: "job", job: "photo" }));
+  expect(await home.signedRecords("rule-change")).toMatchObject([
+    { signature: changesIn(home).all()[0]?.signature, problem: undefined },
+    { signature: `photo on ${SHED}` },
+  ]);
 });

@@ -121,9 +121,3 @@ export interface RuleSignaturesContext extends RulesContext {
   readonly signatures: Pick<UserSignatures, "problemOf" | "wasAccepted">;
   readonly trust: RulesContext["trust"] & { readonly view: object };
 }
-
-export interface RuleSignaturesPorts extends RulesPorts {
-  /** Whether a node that is down will delete or disable this rule when it is back. */
-  readonly isStopping?: (node: NodeId, name: string) => boolean;
-  readonly jobs: RulesPorts["jobs"] & { grantDigestOf(job: string, node: NodeId): string };
-}

@@ -60,14 +60,11 @@ export function ruleProcedures(
     implement(messages.explainAtNode, async ({ name }, call) => (await local()).explain(name, call)),
     implement(messages.getAtNode, async ({ name }) => (await local()).find(name)),
     implement(messages.definitionAtNode, async ({ name }) => (await local()).get(name)),
-    implement(messages.checkAddAtNode, async (submission, call) =>
-      (await local()).checkAdd(submission, call),
-    ),
-    implement(messages.checkReplaceAtNode, async (submission, call) =>
-      (await local()).checkReplace(submission, call),
+    implement(messages.checkAddAtNode, async (proposal, call) => (await local()).checkAdd(proposal, call)),
+    implement(messages.checkReplaceAtNode, async (proposal, call) =>
+      (await local()).checkReplace(proposal, call),
     ),
     implement(messages.checkDeleteAtNode, async ({ name }, call) => (await local()).checkDelete(name, call)),
-    implement(messages.renewAtNode, async (submission, call) => (await local()).renew(submission, call)),
     implement(messages.disableAtNode, async ({ name }, call) => (await local()).disable(name, call)),
     implement(messages.deleteAtNode, async ({ name }, call) => (await local()).delete(name, call)),
   ];

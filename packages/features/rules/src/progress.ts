@@ -1,11 +1,19 @@
 // What the rules of the mesh are now, and what they will be once their nodes have applied the latest edits.
 import type { Waiting } from "@pi-controller/feature/resources";
-import type { NodeId } from "@pi-controller/schema";
-import { type Change, fingerprintOf, signedOf, wantedAt } from "./change.ts";
-import type { PendingChange } from "./contract/index.ts";
+import { MeshError, type NodeId } from "@pi-controller/schema";
+import { type Change, digestOfSpec, fingerprintOf, specOfChange, targetsOf, wantedAt } from "./change.ts";
+import type { PendingChange, RuleSpec } from "./contract/index.ts";
 import { wasSavedBeforehand, wasSentDirectly } from "./migrations/older-nodes.ts";
 import type { RulesContext } from "./ports.ts";
-import { type PlacedRule, publishedAt } from "./published.ts";
+import {
+  type Copies,
+  currentSpec,
+  latestFirst,
+  type PlacedRule,
+  type PlacedSpec,
+  publishedAt,
+  withoutPlacement,
+} from "./published.ts";
 
 type Components = Pick<RulesContext, "documents">;
 
@@ -62,7 +70,7 @@ function intendedAt(components: Components, change: Change, node: NodeId): Place
     updatedAt: savedAt,
     revision: "pending",
     followsZone: (rule ?? copy)?.followsZone,
-    signed: spec.enabled && rule !== undefined ? signedOf(rule) : undefined,
+    signed: spec.enabled && rule !== undefined ? change.signed : undefined,
   };
 }
 
@@ -92,4 +100,36 @@ export function pendingOf(
     since: change.savedAt,
     nodes: waiting.map((each) => ({ ...each, name: nodes.nameOf(each.node) })),
   };
+}
+
+/** For entity tags. It follows the text, so that it also changes with an edit that has left no record, and not when a node applies one. */
+export function revisionOf(state: RuleState): string {
+  return digestOfSpec(withoutPlacement(copiesOf(state)[0].spec)).slice(0, 16);
+}
+
+/** @throws MeshError NOT_FOUND */
+export function copiesOf({ intended, name }: Pick<RuleState, "intended" | "name">): Copies {
+  const [latest, ...others] = latestFirst(intended);
+  if (latest === undefined) throw notFound(name);
+  return [latest, ...others];
+}
+
+/** The text of the latest change, unless a node has since been given another one without a record. */
+export function verifiedTextOf({ change, intended }: RuleState): PlacedSpec | undefined {
+  const spec = change && specOfChange(change);
+  if (change === undefined || spec === undefined) return undefined;
+  const isCurrent = intended.every(
+    (copy) => targetsOf(change).includes(copy.node) && fingerprintOf(copy.spec) === fingerprintOf(spec),
+  );
+  return isCurrent ? spec : undefined;
+}
+
+/** Like `verifiedTextOf`, but as users see the rule. */
+export function verifiedSpecOf(state: RuleState, meshZone: string | undefined): RuleSpec | undefined {
+  const spec = verifiedTextOf(state);
+  return spec && withoutPlacement(currentSpec({ ...state.change?.rule, spec }, meshZone));
+}
+
+export function notFound(name: string): MeshError {
+  return new MeshError("NOT_FOUND", `There is no rule named ${name}`);
 }

@@ -1,5 +1,5 @@
 import { deviceAlarmSchema, deviceNameSchema } from "@pi-controller/device-model";
-import { defineCollection } from "@pi-controller/document";
+import { defineCollection, MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { type NodeId, nodeIdSchema, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import {
@@ -62,16 +62,14 @@ export function currentSpec(
   return hasMoved ? ruleInTimeZone(spec, meshZone) : spec;
 }
 
-const MAX_RULE_TEXT_LENGTH = 32 * 1024;
-
 const signatureSchema = z.string().max(8_192);
 
 /** None of it is secret: a signature fits only this text on its nodes, and a grant is useless without that node's key. */
 export const signedRuleSchema = z.object({
-  /** The rule as JSON, so that all nodes hash the same bytes whatever their versions. */
-  text: z.string().max(MAX_RULE_TEXT_LENGTH),
+  /** The text of the rule's edit, or else the rule as JSON. Read it with `readSigned`. */
+  text: z.string().max(MAX_RECORD_LENGTH),
   signature: signatureSchema,
-  /** By job: the author's consent that the rule's node may run it. */
+  /** By job: the author's consent that the rule's node may run it. Empty if the text has them. */
   jobGrants: z.record(z.string().max(63), signatureSchema),
 });
 export type SignedRule = z.infer<typeof signedRuleSchema>;

@@ -14,17 +14,10 @@ import {
   specOf,
 } from "./contract/index.ts";
 import { describePending, describeRule, describeUnreachable } from "./describe.ts";
-import {
-  type Answers,
-  copiesOf,
-  Editor,
-  type EditorComponents,
-  revisionOf,
-  verifiedSpecOf,
-} from "./editor.ts";
+import { type Answers, Editor, type EditorComponents } from "./editor.ts";
 import { mergeOutcomes, mergeViews } from "./merge.ts";
 import * as messages from "./messages.ts";
-import { pendingOf, type RuleState } from "./progress.ts";
+import { copiesOf, pendingOf, type RuleState, revisionOf, verifiedSpecOf } from "./progress.ts";
 import { type Copies, groupCopies, isShared, type PlacedRule, publishedAt, viewOf } from "./published.ts";
 import { divide, leadOf } from "./shares.ts";
 import { MeshWarnings } from "./warnings/mesh-warnings.ts";

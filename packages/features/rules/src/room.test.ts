@@ -4,10 +4,10 @@ import { MAX_MESH_RULES_BYTES, MAX_RULES_BYTES, requireMeshRoom, requireRoom } f
 import { TestHome } from "./testing/test-home.ts";
 
 const ruleNamed = (name: string): RuleSpec => ruleSpecSchema.parse({ name });
-const taking = (bytes: number) => ({
-  spec: ruleNamed("large"),
-  signed: { text: "x".repeat(bytes), signature: "", jobGrants: {} },
-});
+function taking(bytes: number): { readonly spec: RuleSpec } {
+  const spec = { ...ruleNamed("large"), displayName: "" };
+  return { spec: { ...spec, displayName: "x".repeat(bytes - JSON.stringify(spec).length) } };
+}
 
 it("a node takes rules up to their total size, and names it beyond", () => {
   const rule = ruleNamed("new");
@@ -25,7 +25,7 @@ it("a mesh that is over its total size takes no new rule, but an edit that does 
   const edit = (name: string): RuleEdit => ({
     name,
     action: "update",
-    rule: { body: { text: "x".repeat(16 * 1_024) }, signature: "", jobGrants: {}, nodes: ["node"] },
+    rule: { body: { text: "x".repeat(16 * 1_024) }, jobGrants: {}, nodes: ["node"] },
   });
   const stored = Array.from({ length: MAX_MESH_RULES_BYTES / (16 * 1_024) }, (_, index) =>
     edit(`old-${index}`),

@@ -1,7 +1,7 @@
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { RuleEdit } from "./contract/index.ts";
-import type { PlacedSpec, PublishedRule, SignedRule } from "./published.ts";
+import type { ChangedRule, RuleEdit } from "./contract/index.ts";
+import type { PlacedSpec, PublishedRule } from "./published.ts";
 
 /** A node's document holds 8 MiB, and has each rule twice. A rule that did not fit would run without being listed. */
 export const MAX_RULES_BYTES = 3 * 1024 ** 2;
@@ -14,28 +14,25 @@ const ENVELOPE_BYTES = 1_200;
 
 /** In characters of JSON. Both copies of a rule share one record with its signatures. */
 export const MAX_RULE_LENGTH = 28_000;
-/** For the record's author, time and revision. */
-const OTHER_FIELDS_LENGTH = 500;
+/** For the record's author, time and revision, and for the edit's signature and its longest lineage. */
+const OTHER_FIELDS_LENGTH = 3_500;
+/** For a node among the edit's holders. */
+const HOLDER_LENGTH = 120;
 
 /** @throws MeshError INVALID_ARGUMENT if the rule is too long for a record of the document */
-export function requirePublishable(signed: SignedRule): void {
+export function requirePublishable(rule: ChangedRule): void {
   const refusal = (reason: string) => fieldError("Invalid rule", "actions", `must be shorter: ${reason}`);
-  if (signed.text.length > MAX_RULE_LENGTH)
-    throw refusal(`a rule can have ${MAX_RULE_LENGTH} characters as JSON`);
-  if (signed.text.length + JSON.stringify(signed).length + OTHER_FIELDS_LENGTH > MAX_RECORD_LENGTH)
+  const { length } = JSON.stringify(rule.body);
+  if (length > MAX_RULE_LENGTH) throw refusal(`a rule can have ${MAX_RULE_LENGTH} characters as JSON`);
+  const editLength = JSON.stringify(JSON.stringify(rule)).length + rule.nodes.length * HOLDER_LENGTH;
+  if (length + editLength + OTHER_FIELDS_LENGTH > MAX_RECORD_LENGTH)
     throw refusal("it runs too many different jobs, or its texts have too many quotes");
 }
 
 /** @param published the rules of one node @throws MeshError RESOURCE_EXHAUSTED, unless the rule fits or does not grow */
-export function requireRoom(
-  published: readonly Pick<PublishedRule, "signed" | "spec">[],
-  spec: PlacedSpec,
-): void {
+export function requireRoom(published: readonly Pick<PublishedRule, "spec">[], spec: PlacedSpec): void {
   const lengths = new Map(
-    published.map((rule) => [
-      rule.spec.name,
-      Buffer.byteLength(rule.signed?.text ?? JSON.stringify(rule.spec)),
-    ]),
+    published.map((rule) => [rule.spec.name, Buffer.byteLength(JSON.stringify(rule.spec))]),
   );
   const growth = Buffer.byteLength(JSON.stringify(spec)) - (lengths.get(spec.name) ?? 0);
   const total = [...lengths.values()].reduce((sum, length) => sum + length, growth);

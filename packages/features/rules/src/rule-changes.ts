@@ -9,14 +9,14 @@ import {
   cautionOf,
   changeOf,
   describeChange,
+  proposalFor,
   type Request,
   requestOf,
   rightToMake,
   specOfChange,
-  submissionFor,
   wantedAt,
 } from "./change.ts";
-import { needsPassword, type RuleEdit, ruleResource } from "./contract/index.ts";
+import { needsPassword, type RuleEdit, rightsToRun, ruleResource } from "./contract/index.ts";
 import * as messages from "./messages.ts";
 import { formerChanges } from "./migrations/changes.ts";
 import { applyEdit, inSafeOrder } from "./node/apply.ts";
@@ -53,10 +53,14 @@ export class RuleChanges implements Service {
   #isObservingDevices = false;
 
   constructor(components: Components) {
-    const { local, nodes, saveAgain, state } = components;
+    const { local, nodes, rights, saveAgain, state } = components;
     this.#components = components;
     this.store = new ResourceStore(components, ruleResource, {
-      rightsOf: (name, spec) => [rightToMake(requestOf(name, spec))],
+      // The edit is the rule's evidence, so a node that has accepted it has also seen that its author may run the rule.
+      rightsOf: (name, spec) => {
+        const text = spec && specOfChange(spec);
+        return [rightToMake(requestOf(name, spec)), ...(text?.enabled ? rightsToRun(text, rights) : [])];
+      },
       isCautious: (spec, _before, name) => {
         const { intended, running } = this.stateOf(name);
         const before = [...running, ...intended].map((copy) => copy.spec);
@@ -189,11 +193,10 @@ export class RuleChanges implements Service {
       const mayRefuse = waiting.length === 0 && running.every((copy) => copy.node === node);
       return mayRefuse ? calls.call(messages.checkDeleteAtNode, { node, name }, call) : undefined;
     }
-    const submission = submissionFor(spec, node);
+    const proposal = proposalFor(spec, node);
     const isNew = spec.action === "create" && publishedAt(this.#components, node, name) === undefined;
     return (
-      submission &&
-      calls.call(isNew ? messages.checkAddAtNode : messages.checkReplaceAtNode, submission, call)
+      proposal && calls.call(isNew ? messages.checkAddAtNode : messages.checkReplaceAtNode, proposal, call)
     );
   }
 }

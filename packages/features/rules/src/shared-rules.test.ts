@@ -18,7 +18,6 @@ import { postWithdrawal } from "./migrations/withdrawals.fixture.ts";
 import { withdrawalKey, withdrawalsCollection } from "./migrations/withdrawals.ts";
 import type { StoredRule } from "./node/rule-file.ts";
 import { rulesCollection } from "./published.ts";
-import { SignedRules } from "./signed-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
@@ -127,10 +126,8 @@ describe("a rule with outputs on two nodes", () => {
 
   it("has one signature, which is renewed on both nodes", async () => {
     const home = await homeWith();
-    const components = home.componentsOf(HOUSE);
-    const signed = new SignedRules({ ...components, jobs: { ...components.jobs, grantDigestOf: () => "" } });
-    for (const record of await signed.rules()) await home.run(record.keep(home.as("bob")));
-    expect(await signed.rules()).toMatchObject([{ problem: undefined }]);
+    for (const record of await home.signedRecords("rule")) await home.run(record.keep(home.as("bob")));
+    expect(await home.signedRecords("rule")).toMatchObject([{ problem: undefined }]);
     expect([HOUSE, SHED].map((node) => stored(home, node)[0]?.author)).toEqual(["bob", "bob"]);
   });
 
@@ -238,10 +235,10 @@ describe("editing a rule with several nodes", () => {
   it("does not let a node run a rule that was signed for other nodes", async () => {
     const home = await homeWith();
     await home.add({ name: "attic", id: "node-attic" });
-    const { signature = "", text = "" } = stored(home, HOUSE)[0] ?? {};
-    await expect(
-      home.call(checkReplaceAtNode, { node: "node-attic", name, text, signature, jobGrants: {} }, at),
-    ).rejects.toThrow("for other nodes");
+    const { text = "" } = stored(home, HOUSE)[0] ?? {};
+    await expect(home.call(checkReplaceAtNode, { node: "node-attic", name, text }, at)).rejects.toThrow(
+      "for other nodes",
+    );
   });
 });
 

@@ -1,24 +1,35 @@
-import { hash } from "node:crypto";
+// A node stores and publishes a rule with the edit that has brought it, whose signature identifies the rule's author.
+import { decodeAny, type Edit } from "@pi-controller/feature/resources";
 import { type NodeId, parseJson } from "@pi-controller/schema";
+import { type ChangedRule, ruleResource } from "./contract/index.ts";
+import { digestOfText } from "./migrations/text-signatures.ts";
 import { type PlacedRule, type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
 import { leadOf } from "./shares.ts";
 
-/**
- * The digest that an author signs. The rule's nodes keep the signature, to look up the author's current rights.
- *
- * @param node the rule's only node, or its lead. The text names the others
- */
-export function digestOf(node: NodeId, text: string): string {
-  return hash("sha256", `rule\n${node}\n${text}`);
+export interface SignedText extends SignedRule {
+  readonly digest: string;
+  readonly spec: PlacedSpec;
 }
 
-/** What the signature of a published rule claims to cover. Any member can write to that copy, so the caller has to verify it. */
-export function signedTextOf({
-  node,
-  signed,
-  spec: { name },
-}: PlacedRule): (SignedRule & { readonly digest: string; readonly spec: PlacedSpec }) | undefined {
-  const spec = signed && placedSpecSchema.safeParse(parseJson(signed.text)).data;
-  if (signed === undefined || spec?.name !== name) return undefined;
-  return { ...signed, spec, digest: digestOf(leadOf(spec, node), signed.text) };
+/** Undefined if the text is a bare rule, as from a template or an earlier release. */
+export function editIn({ signature, text }: Pick<SignedRule, "signature" | "text">): Edit | undefined {
+  return decodeAny({ signature, text }, ruleResource.kind, []);
+}
+
+/** What a signature claims to cover. The caller has to verify it. @returns undefined unless that is a rule for this node */
+export function readSigned(signed: SignedRule, node: NodeId): SignedText | undefined {
+  const edit = editIn(signed);
+  const rule: ChangedRule | undefined = edit && ruleResource.spec.safeParse(edit.content).data?.rule;
+  const spec = placedSpecSchema.safeParse(edit ? rule?.body : parseJson(signed.text)).data;
+  const nodes = rule?.nodes ?? spec?.placement?.shares.map((share) => share.node);
+  if (spec === undefined || nodes?.includes(node) === false) return undefined;
+  const digest = edit?.digest ?? digestOfText(leadOf(spec, node), signed.text);
+  const jobGrants = leadOf(spec, node) === node ? (rule ?? signed).jobGrants : {};
+  return { ...signed, digest, jobGrants, spec };
+}
+
+/** Like `readSigned`, for a published rule. Any member can write to that copy. */
+export function signedTextOf({ node, signed, spec }: PlacedRule): SignedText | undefined {
+  const read = signed && readSigned(signed, node);
+  return read?.spec.name === spec.name ? read : undefined;
 }

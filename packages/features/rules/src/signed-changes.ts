@@ -1,15 +1,14 @@
 // The edits of rules in the mesh's list of signed records.
 import type { SignedRecord } from "@pi-controller/feature";
-import type { OnNodes } from "@pi-controller/feature/resources";
-import { signedOf } from "./change.ts";
-import type { ChangedRule, RuleEdit } from "./contract/index.ts";
+import type { OnNodes, Wanted } from "@pi-controller/feature/resources";
+import type { RuleEdit } from "./contract/index.ts";
+import { formerTextParts } from "./migrations/text-signatures.ts";
 import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
-import { digestOf } from "./signature.ts";
 
 type Components = Pick<RuleSignaturesContext, "signatures"> & Pick<RulesPorts, "jobs">;
 
 /**
- * An edit that all its nodes have applied is history: from then on, the signature that counts is that of the rule.
+ * An edit that all its nodes have applied is history: from then on, it is listed with the rule that they publish.
  *
  * @param listed as the store lists them
  */
@@ -32,7 +31,7 @@ export async function signedChanges(
     // Removing an accepted change would delete the whole rule. It can be cancelled instead.
     const remove = record.isInEffect ? undefined : record.remove;
     const outer = { ...record, description, isInEffect, isObsolete: false, remove };
-    records.push(outer, ...(await innerRecords(components, change.spec?.rule, outer)));
+    records.push(outer, ...(await innerRecords(components, change, outer)));
   }
   return records;
 }
@@ -40,13 +39,14 @@ export async function signedChanges(
 /** No node publishes the signatures inside a pending change yet, and a withdrawal of access has to keep them. */
 async function innerRecords(
   { jobs, signatures }: Components,
-  rule: ChangedRule | undefined,
+  { edit, spec }: Wanted<RuleEdit>,
   outer: SignedRecord,
 ): Promise<SignedRecord[]> {
+  const rule = spec?.rule;
   const lead = rule?.nodes[0];
   if (rule === undefined || lead === undefined) return [];
   const parts = [
-    { key: `${outer.key} (text)`, signature: rule.signature, digest: digestOf(lead, signedOf(rule).text) },
+    ...formerTextParts(edit, lead).map((part) => ({ ...part, key: `${outer.key} (text)` })),
     ...Object.entries(rule.jobGrants).map(([job, signature]) => ({
       key: `${outer.key} (job ${job})`,
       signature,

@@ -1,9 +1,10 @@
 import type { SignedRecord } from "@pi-controller/feature";
-import { expect, it, vi } from "vitest";
-import { disableRule, specOf, updateRule } from "./contract/index.ts";
+import { ForgedEdits, refusal } from "@pi-controller/feature/testing";
+import { expect, it } from "vitest";
+import { disableRule, ruleResource, updateRule } from "./contract/index.ts";
 import type { StoredRule } from "./node/rule-file.ts";
 import { rulesCollection } from "./published.ts";
-import { renewRule, SignedRules } from "./signed-rules.ts";
+import { block, is, set, specNamed } from "./testing/sample-rules.ts";
 import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
@@ -13,17 +14,10 @@ const actions = [{ type: "job", job: "photo" } as const];
 /** A rule of the house, and the signed records as the shed sees them. */
 async function createHome() {
   const home = await TestHome.start();
-  const components = home.componentsOf(SHED);
-  const signed = new SignedRules({
-    ...components,
-    jobs: { ...components.jobs, grantDigestOf: (job, node) => `${job} on ${node}` },
-    signatures: {
-      ...components.signatures,
-      // The grants of a test home are their own digests.
-      problemOf: async (record) =>
-        record.signature === record.digest ? undefined : components.signatures.problemOf(record),
-    },
-  });
+  const signed = {
+    rules: () => home.signedRecords("rule", SHED),
+    grants: () => home.signedRecords("rule-job", SHED),
+  };
   await home.create({ when, actions });
   const renew = async (record: SignedRecord | undefined) => record && home.run(record.keep(home.as("bob")));
   return { home, renew, signed };
@@ -34,28 +28,30 @@ it("lists a rule and its job grant while the rule's node is down", async () => {
   await home.stop(HOUSE);
   expect([...(await signed.rules()), ...(await signed.grants())]).toMatchObject([
     { description: expect.stringContaining("Rule rule on house: "), problem: undefined },
-    { description: "Permission for the rule rule on house to run the job photo", problem: undefined },
+    {
+      description: "Permission for the rule rule on house to run the job photo",
+      signature: `photo on ${HOUSE}`,
+    },
   ]);
 });
 
-it.each([
-  ["does not look at an accepted rule again when another is saved", undefined, 2],
-  ["verifies a refused rule again, since its author may have become known", "user-removed", 3],
-] as const)("%s", async (_title, problem, lookups) => {
-  const home = await TestHome.start();
-  const components = home.componentsOf(SHED);
-  const wasAccepted = vi.fn(async () => false);
-  const signed = new SignedRules({
-    ...components,
-    jobs: { ...components.jobs, grantDigestOf: (job) => job },
-    signatures: { wasAccepted, problemOf: async () => problem },
-  });
-  const accepted = new WeakSet<object>();
-  for (const each of ["first", "second"]) {
-    await home.create({ name: each, when, actions: [{ type: "alert", title: "Open" }] });
-    await signed.verifyNew(accepted);
-  }
-  expect(wasAccepted).toHaveBeenCalledTimes(lookups);
+it("runs a rule under the signature of its edit", async () => {
+  const { home, signed } = await createHome();
+  const [edit] = new ForgedEdits(home.node(HOUSE), ruleResource.kind).all();
+  expect(await signed.rules()).toMatchObject([{ signature: edit?.signature, wasVerified: true }]);
+});
+
+it("does not take a rule's edit as evidence for a copy on another node", async () => {
+  const { home, signed } = await createHome();
+  const copiesAt = (node: string) => home.node(node).documents.own.collection(rulesCollection);
+  await copiesAt(SHED).put(name, copiesAt(HOUSE).get(name) ?? expect.unreachable());
+  expect(await signed.rules()).toMatchObject([{ holders: [HOUSE] }]);
+});
+
+it("removes a rule and its job grant through the list of signed records", async () => {
+  const { home, signed } = await createHome();
+  await home.run(Promise.resolve((await signed.rules())[0]?.remove?.(home.as("ada"))));
+  expect([await signed.rules(), await signed.grants()]).toEqual([[], []]);
 });
 
 it("offers to delete a rule, but not its job grant alone", async () => {
@@ -117,10 +113,60 @@ it("does not enable a rule that was disabled before its renewal", async () => {
   expect(await signed.rules()).toEqual([]);
 });
 
-it("does not undo an edit that the renewing node has not seen", async () => {
-  const { home } = await createHome();
-  const stale = specOf(await home.rule());
+it("does not undo an edit that was saved after the review", async () => {
+  const { home, renew, signed } = await createHome();
+  const [listed] = await signed.rules();
   await home.call(updateRule, { name, when: { ...when, to: "off" }, actions });
-  await home.run(renewRule(home.componentsOf(SHED), stale, [HOUSE], home.as("bob")));
+  await renew(listed);
   expect(await home.rule()).toMatchObject({ author: "ada", when: { to: "off" } });
+});
+
+it("does not replace a pending edit with a renewal", async () => {
+  const { home, renew, signed } = await createHome();
+  await home.stop(HOUSE);
+  await home.call(
+    updateRule,
+    { name, when: { ...when, to: "off" }, actions, allowPending: true },
+    { at: SHED },
+  );
+  await expect(renew((await signed.rules())[0])).rejects.toThrow(
+    refusal("FAILED_PRECONDITION", "pending change"),
+  );
+});
+
+it("does not sign a text that only a published copy has", async () => {
+  const { home, renew, signed } = await createHome();
+  await home.stop(HOUSE);
+  const copies = home.node(SHED).documents.own.collection(rulesCollection);
+  const spec = specNamed(name, { when, actions: [set("heater", "on")] });
+  const forged = { text: JSON.stringify(spec), signature: "forged", jobGrants: {} };
+  await copies.put(name, {
+    author: "ada",
+    revision: "1",
+    updatedAt: new Date(0).toISOString(),
+    spec,
+    signed: forged,
+  });
+  const record = (await signed.rules()).find(({ signature }) => signature === "forged");
+  await expect(renew(record)).rejects.toThrow("nothing was changed");
+});
+
+it("does not resume a rule that the loop guard has suspended when it is renewed", async () => {
+  const home = await TestHome.start();
+  await home.create({ when: { type: "change", device: "door" }, actions: [set("lamp", "toggle")] });
+  const unplug = home.devices.watchLocal((device, { values }) => {
+    if (device === "lamp") home.report("door", values["on"] ?? 0);
+  });
+  await home.feed("lamp", 1);
+  unplug();
+  for (const record of await home.signedRecords("rule")) await home.run(record.keep(home.as("bob")));
+  expect(await home.rule()).toMatchObject({ author: "bob", status: "suspended" });
+});
+
+it("does not let a user who cannot lift a block renew another author's", async () => {
+  const home = await TestHome.start();
+  await home.create(block(is("door", "closed"), "lamp"));
+  home.deny("bob", ({ resource }) => resource === "device-blocks");
+  const [record = expect.unreachable()] = await home.signedRecords("rule");
+  await expect(home.run(record.keep(home.as("bob")))).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
 });

@@ -1,37 +1,32 @@
 import type { Signed, SignedRecord } from "@pi-controller/feature";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import type { Access, NodeId, SignatureProblem } from "@pi-controller/schema";
-import { submissionFor } from "./change.ts";
-import { deleteRule, enableRule, rightsToRun } from "./contract/index.ts";
+import { deleteRule, rightsToRun } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
-import { renewAtNode } from "./messages.ts";
-import { awaitDocument, deleteAt } from "./node-calls.ts";
-import type { RuleSignaturesContext, RuleSignaturesPorts, RulesComponents } from "./ports.ts";
-import {
-  type PlacedRule,
-  type PlacedSpec,
-  publishedRules,
-  rulesCollection,
-  type SignedRule,
-} from "./published.ts";
+import { deleteAt } from "./node-calls.ts";
+import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
+import { publishedAt, publishedRules } from "./published.ts";
+import type { Registry } from "./registry.ts";
 import { demandEffects } from "./rights.ts";
+import type { RuleChanges } from "./rule-changes.ts";
 import { leadOf } from "./shares.ts";
-import { signedTextOf } from "./signature.ts";
-import { signRule } from "./signing.ts";
+import { type SignedText, signedTextOf } from "./signature.ts";
 
 /** A rule's node keeps running it despite any other problem, because it has verified the signature when the rule was saved. */
 const SUSPENDING: readonly (SignatureProblem | undefined)[] = ["user-removed", "right-lost"];
 
-type Components = RuleSignaturesContext & RuleSignaturesPorts;
+type Components = RuleSignaturesContext &
+  RulesPorts & {
+    readonly changes: Pick<RuleChanges, "afterStops">;
+    readonly registry: () => Promise<Pick<Registry, "editor">>;
+  };
 
 /** A published rule. `spec` is parsed from the signed text, so that users are shown what the signature covers. */
-interface Entry extends SignedRule {
+interface Entry extends SignedText {
   /** Its only node, or its lead. */
   readonly node: NodeId;
   /** The nodes that have this signature. One that has missed a renewal has an entry of its own. */
   readonly holders: readonly NodeId[];
-  readonly spec: PlacedSpec;
-  readonly digest: string;
 }
 
 /** The enabled rules of all nodes, and their job grants, as entries of the mesh's list of signed records. */
@@ -80,33 +75,9 @@ export class SignedRules {
     return records;
   }
 
-  /**
-   * Verifies the signatures that this node has not accepted yet, so that it remembers the valid ones.
-   *
-   * @param accepted the records that need no further look, to which it adds. A record stays the same object until it changes
-   */
-  async verifyNew(accepted: WeakSet<SignedRule>): Promise<void> {
-    for (const copy of publishedRules(this.#components)) {
-      if (copy.signed === undefined || accepted.has(copy.signed)) continue;
-      const [entry] = this.#entries([copy]);
-      if (entry !== undefined && (await this.#accept(entry))) accepted.add(copy.signed);
-    }
-  }
-
-  /** @returns whether this node has now accepted the rule and all its grants */
-  async #accept(entry: Entry): Promise<boolean> {
-    const { signatures } = this.#components;
-    let isAccepted = true;
-    for (const signed of [this.#signatureOf(entry), ...this.#grantsOf(entry).values()]) {
-      if (await signatures.wasAccepted(signed.digest)) continue;
-      if ((await signatures.problemOf(signed)) !== undefined) isAccepted = false;
-    }
-    return isAccepted;
-  }
-
-  #entries(copies: readonly PlacedRule[] = publishedRules(this.#components)): Entry[] {
+  #entries(): Entry[] {
     const entries = new Map<string, Entry>();
-    for (const copy of copies) {
+    for (const copy of publishedRules(this.#components)) {
       const signed = signedTextOf(copy);
       if (signed === undefined) continue;
       const node = leadOf(signed.spec, copy.node);
@@ -135,7 +106,7 @@ export class SignedRules {
     return new Map(
       grants.map(([job, signature]) => [
         job,
-        { signature, digest: jobs.grantDigestOf(job, node), rights: [rights.runningJobs] },
+        { signature, digest: jobs.grantDigestOf?.(job, node) ?? "", rights: [rights.runningJobs] },
       ]),
     );
   }
@@ -145,14 +116,16 @@ export class SignedRules {
     entry: Entry,
     signed: Signed,
   ): Promise<Omit<SignedRecord, "description" | "isInEffect" | "key" | "remove">> {
-    const { isStopping, nodes, signatures } = this.#components;
+    const { changes, nodes, signatures } = this.#components;
     const { digest, holders, spec } = entry;
+    const isStopping = (holder: NodeId): boolean =>
+      !changes
+        .afterStops()
+        .some((copy) => copy.node === holder && copy.spec.name === spec.name && copy.spec.enabled);
     return {
       ...signed,
       holders,
-      isObsolete: holders.every(
-        (holder) => !nodes.isAlive(holder) && isStopping?.(holder, spec.name) === true,
-      ),
+      isObsolete: holders.every((holder) => !nodes.isAlive(holder) && isStopping(holder)),
       problem: await signatures.problemOf(signed),
       rights: [...this.#signatureOf(entry).rights, { verb: "update", resource: "rules", name: spec.name }],
       wasVerified: await signatures.wasAccepted(digest),
@@ -161,15 +134,9 @@ export class SignedRules {
   }
 
   async #keep({ holders, signature, spec }: Entry, call: CallContext): Promise<void> {
-    const { calls, documents, isStopping, nodes } = this.#components;
-    const unchanged = holders.filter(
-      (node) =>
-        documents.node(node).collection(rulesCollection).get(spec.name)?.signed?.signature === signature,
-    );
-    const isAway = (node: NodeId) => !nodes.isAlive(node) && isStopping?.(node, spec.name) !== true;
-    // Enabling signs the rule as the caller too, and waits in the mesh document for a node that is down.
-    if (unchanged.some(isAway)) await calls.call(enableRule, { name: spec.name, allowPending: true }, call);
-    else await renewRule(this.#components, spec, unchanged, call);
+    const isUnchanged = (node: NodeId) =>
+      publishedAt(this.#components, node, spec.name)?.signed?.signature === signature;
+    if (holders.some(isUnchanged)) await (await this.#components.registry()).editor.renew(spec, call);
   }
 
   /** Deletes only the copies with this signature, so that removing a forged copy leaves the genuine rule alone. */
@@ -186,24 +153,4 @@ export class SignedRules {
       demandEffects(this.#components, call.requester, { before, signature: signed?.signature });
     for (const { node } of own) await deleteAt(this.#components, { name, node }, call);
   }
-}
-
-/** Signs a rule again as the caller. A node ignores that unless it has exactly this rule. */
-export async function renewRule(
-  components: RulesComponents,
-  spec: PlacedSpec,
-  holders: readonly NodeId[],
-  call: CallContext,
-): Promise<void> {
-  if (holders[0] === undefined) return;
-  const signed = { name: spec.name, rule: await signRule(components, spec, holders[0], call) };
-  const results = await Promise.allSettled(
-    holders
-      .flatMap((node) => submissionFor(signed, node) ?? [])
-      .map(async (submission) => {
-        const { revision } = await components.calls.call(renewAtNode, submission, call);
-        await awaitDocument(components, submission, revision);
-      }),
-  );
-  for (const result of results) if (result.status === "rejected") throw result.reason;
 }

@@ -1,46 +1,44 @@
 import { signRecord } from "@pi-controller/feature/signing";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
-import { signedOf } from "./change.ts";
 import type { ChangedRule, RuleSpec } from "./contract/index.ts";
 import type { RulesComponents } from "./ports.ts";
 import { type PlacedSpec, rulesCollection } from "./published.ts";
 import { requirePublishable, requireRoom } from "./room.ts";
 import { leadOf } from "./shares.ts";
-import { digestOf } from "./signature.ts";
 
-type Components = Pick<RulesComponents, "documents" | "jobs">;
+type Components = Pick<RulesComponents, "documents" | "evidence" | "jobs">;
 
-/** Signs a rule and its job grants as the caller. @param holder one of its nodes */
-export async function signRule(
+/**
+ * Prepares a rule for an edit, with job grants that the caller signs.
+ *
+ * @param holder one of its nodes
+ * @throws MeshError PERMISSION_DENIED if the caller cannot be its author; INVALID_ARGUMENT or RESOURCE_EXHAUSTED if it does not fit
+ */
+export async function withGrants(
   components: Components,
   spec: PlacedSpec,
   holder: NodeId,
   call: CallContext,
 ): Promise<ChangedRule> {
-  for (const node of nodesOf(spec, holder))
+  const nodes = spec.placement?.shares.map(({ node }) => node) ?? [holder];
+  for (const node of nodes)
     requireRoom(components.documents.node(node).collection(rulesCollection).all(), spec);
+  // The edit is signed last, and a dry run never is.
+  requireAccount(components, await signRecord(call, "0".repeat(64)));
   const jobGrants = await grantJobs(components, spec, leadOf(spec, holder), call);
-  const rule = { ...(await signText(spec, holder, call)), jobGrants };
-  const published = { name: spec.name, ...signedOf(rule) };
-  requirePublishable(published);
+  const rule = { body: JSON.parse(JSON.stringify(spec)) as ChangedRule["body"], jobGrants, nodes };
+  requirePublishable(rule);
   return rule;
 }
 
-/** Like `signRule`, but it grants no jobs and checks nothing. That is enough for a rule which is being disabled. */
-export async function signText(spec: PlacedSpec, holder: NodeId, call: CallContext): Promise<ChangedRule> {
-  const text = JSON.stringify(spec);
-  const signature = await signRecord(call, digestOf(leadOf(spec, holder), text));
-  return {
-    body: JSON.parse(text) as ChangedRule["body"],
-    signature,
-    jobGrants: {},
-    nodes: nodesOf(spec, holder),
-  };
-}
-
-function nodesOf({ placement }: PlacedSpec, holder: NodeId): NodeId[] {
-  return placement?.shares.map(({ node }) => node) ?? [holder];
+/** The rights of a user who exists only at an OpenID provider cannot be looked up in their absence. */
+export function requireAccount({ evidence }: Pick<Components, "evidence">, signature: string): void {
+  if (evidence.recallIntent(signature).signer !== undefined) return;
+  throw new MeshError(
+    "PERMISSION_DENIED",
+    "A rule's author needs a user account in the mesh, not only an OpenID login",
+  );
 }
 
 async function grantJobs(

@@ -103,7 +103,7 @@ it("restoring a lost edit keeps a rule disabled if its conflict does not show th
   expect(await home.rule()).toMatchObject({ displayName: "Lost", status: "disabled" });
 });
 
-it("a pending edit keeps its author if somebody else discards its conflict", async () => {
+it("a pending edit runs with the rights of the user who discards its conflict", async () => {
   const home = await TestHome.start(undefined, [{ name: "a", id: HOUSE }, { name: "b", id: SHED }, "c"]);
   await home.stop(SHED);
   home.partition(["c"]);
@@ -116,7 +116,7 @@ it("a pending edit keeps its author if somebody else discards its conflict", asy
   await home.run(conflict?.discard(home.as("bob")) ?? expect.unreachable());
   await home.start(SHED);
   await home.clock.advance(MINUTE);
-  expect(await home.rule()).toMatchObject({ displayName: "Later", status: "active", author: "ada" });
+  expect(await home.rule()).toMatchObject({ displayName: "Later", status: "active", author: "bob" });
 });
 
 describe("after a split", () => {

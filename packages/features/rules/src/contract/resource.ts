@@ -18,10 +18,8 @@ export const ruleResource = defineResource({
     /** Omitted by `keep`, and by `disable` if only the rule's nodes can vouch for its text. */
     rule: z
       .object({
-        /** Its JSON is the signed text, so it is never parsed into anything else here. */
+        /** Not parsed here, so that a node which cannot read it still accepts the edit, and reports that. */
         body: z.record(z.string(), z.unknown()),
-        /** The author's signature of the text, which its nodes store with the rule. */
-        signature: z.string().max(8_192),
         jobGrants: z.record(z.string().max(63), z.string().max(8_192)),
         /** The nodes that are to have it, beginning with its lead. */
         nodes: z.array(nodeIdSchema).min(1).max(MAX_ACTIONS),
@@ -30,6 +28,8 @@ export const ruleResource = defineResource({
       .optional(),
     /** A node that already has the result does nothing. */
     isCancellation: z.literal(true).optional(),
+    /** It only gives the rule another author, so a suspended rule stays suspended. */
+    isRenewal: z.literal(true).optional(),
   }),
 });
 export type RuleEdit = z.infer<typeof ruleResource.spec>;

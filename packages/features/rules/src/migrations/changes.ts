@@ -5,7 +5,7 @@ import type { Edit, Formerly } from "@pi-controller/feature/resources";
 import { formerSource, lineageField, withLostEdits } from "@pi-controller/feature/resources/migrations";
 import { nodeIdSchema, parseJson, timestampSchema } from "@pi-controller/schema";
 import * as z from "zod";
-import { digestOfSpec, type EarlierText } from "../change.ts";
+import { digestOfSpec, type EarlierText, rightToMake } from "../change.ts";
 import { MAX_ACTIONS, ruleNameSchema } from "../contract/index.ts";
 import { placedSpecSchema, signedRuleSchema } from "../published.ts";
 
@@ -51,6 +51,7 @@ const source = formerSource("rule-changes", changeSchema, (change) => {
     changedAt: savedAt,
     changedBy: author,
     holders: replaces,
+    rights: [rightToMake(change)],
     content: action === "delete" ? null : { name, action, rule, isCancellation },
   };
 });
@@ -77,6 +78,6 @@ export function textBeforeFormer(
   return [...included, ...copies].find((each) => digestOfSpec(each.spec) === earlier);
 }
 
-function withBody({ text, ...rule }: NonNullable<FormerChange["rule"]>): object {
+function withBody({ signature: _signature, text, ...rule }: NonNullable<FormerChange["rule"]>): object {
   return { ...rule, body: parseJson(text) };
 }

@@ -2,7 +2,7 @@
 import { signRecord } from "@pi-controller/feature/signing";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
-import { digestOfSpec, signedOf } from "../change.ts";
+import { digestOfSpec } from "../change.ts";
 import {
   cancelRuleChange,
   deleteRule,
@@ -14,11 +14,10 @@ import {
 } from "../contract/index.ts";
 import { deleteAtNode, disableAtNode } from "../messages.ts";
 import { rulesCollection } from "../published.ts";
-import { ruleSignaturesFeature } from "../signatures-feature.ts";
-import { signRule } from "../signing.ts";
 import { type Body, is, set, specNamed, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, SHED, TestHome } from "../testing/test-home.ts";
 import { digestOfFormer, type FormerChange } from "./changes.ts";
+import { signText } from "./text-signatures.fixture.ts";
 import { postWithdrawal } from "./withdrawals.fixture.ts";
 import { withdrawalsCollection } from "./withdrawals.ts";
 
@@ -27,8 +26,7 @@ const watering = when(is("door", "closed"), set("pump", "on"));
 const titled = (displayName: string): Body => ({ ...watering, displayName });
 
 async function signed(home: TestHome, body: Body, node = SHED) {
-  const rule = await signRule(home.componentsOf(HOUSE), specNamed(name, body), node, home.as("ada"));
-  return { ...signedOf(rule), nodes: rule.nodes };
+  return { ...(await signText(specNamed(name, body), node, home.as("ada"))), nodes: [node] };
 }
 
 const stampOf = (home: TestHome) => new Date(home.clock.now()).toISOString();
@@ -217,10 +215,7 @@ describe("a pending withdrawal of release 0.3.0", () => {
     const home = await upgradedHome();
     await home.stop(SHED);
     await postWithdrawal(home, action);
-    const components = home.componentsOf(HOUSE);
-    const jobs = { ...components.jobs, grantDigestOf: String };
-    const { signedRecords = [] } = ruleSignaturesFeature(components, { ...components, jobs });
-    expect(await signedRecords.find(({ kind }) => kind === "rule-withdrawal")?.list()).toMatchObject([
+    expect(await home.signedRecords("rule-withdrawal")).toMatchObject([
       {
         description: expect.stringContaining(`${what} of the rule rule on shed`),
         rights: [{ verb, resource: "rules", name }],
@@ -296,5 +291,38 @@ describe("a change that 0.4.0 has sent to a node of 0.3.0", () => {
     home.heal();
     await home.clock.advance(MINUTE);
     expect([(await home.rule()).displayName, (await home.rule()).pending]).toEqual(["Earlier", undefined]);
+  });
+});
+
+describe("the signature of a text from an earlier release", () => {
+  it("is its rule's evidence until a renewal makes an edit", async () => {
+    const home = await upgradedHome();
+    const [old = expect.unreachable()] = await home.signedRecords("rule");
+    expect([old.problem, await home.signedRecords("rule-change")]).toEqual([undefined, []]);
+    await home.run(old.keep(home.as("bob")));
+    const [edit] = await home.signedRecords("rule-change");
+    expect(await home.signedRecords("rule")).toMatchObject([
+      { signature: edit?.signature, problem: undefined },
+    ]);
+    expect(await home.rule()).toMatchObject({ author: "bob", status: "active" });
+  });
+
+  it("is listed while its change is pending, so that it outlives a change of password", async () => {
+    const home = await upgradedHome();
+    await home.stop(SHED);
+    const rule = await signed(home, titled("Pending"));
+    await postChange(home, { action: "update", rule }, []);
+    expect(await home.signedRecords("rule-change")).toContainEqual(
+      expect.objectContaining({ signature: rule.signature, problem: undefined }),
+    );
+  });
+
+  it("does not count inside another user's change", async () => {
+    const home = await upgradedHome();
+    const text = await signText(specNamed(name, titled("Borrowed")), SHED, home.as("bob"));
+    await postChange(home, { action: "update", rule: { ...text, nodes: [SHED] } }, []);
+    expect((await home.rule()).pending?.nodes).toMatchObject([
+      { problem: "The signature is another user's" },
+    ]);
   });
 });

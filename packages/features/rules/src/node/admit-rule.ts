@@ -22,10 +22,11 @@ import { type Submitter, verifySubmission } from "./verify-submission.ts";
 export async function admitRule(
   components: RulesComponents,
   submission: Submission,
-  { own, requester, template }: Submitter & { readonly own: readonly StoredRule[] },
+  { own, ...submitter }: Submitter & { readonly own: readonly StoredRule[] },
 ): Promise<StoredRule> {
   const { devices, nodes } = components;
-  const signed = await verifySubmission(components, submission, { requester, template });
+  const { requester } = submitter;
+  const signed = await verifySubmission(components, submission, submitter);
   const { spec } = signed;
   if (spec.kind === "sequence") await sequenceCode.load();
   const earlier = own.find((record) => record.spec.name === spec.name);
@@ -51,16 +52,20 @@ export async function admitRule(
 /**
  * What a save changes in a rule that can carry on. A restart would fire it again, and end the commands that override it.
  *
- * @returns undefined if the save has to restart it, as one does that resumes it or dismisses its notice
+ * @returns undefined if the save has to restart it, as one does that resumes it or dismisses its notice. A renewal does neither
  */
-export function amendedFields(rule: LocalRule, saved: StoredRule): Partial<StoredRule> | undefined {
+export function amendedFields(
+  rule: LocalRule,
+  saved: StoredRule,
+  isRenewal = false,
+): Partial<StoredRule> | undefined {
   const { author, followsZone, isOutdated, jobGrants, signature, spec, template, text } = saved;
   const { record } = rule;
   const isRenamed = spec.displayName !== record.spec.displayName;
   const isStopped = spec.enabled ? !rule.isRunning : record.suspension !== undefined;
   const dismissesNotice = record.leftOff !== undefined && !(isRenamed && rule.isRunning);
-  if (isOutdated === true || isStopped || dismissesNotice || !behavesAlike(rule.currentSpec, spec))
-    return undefined;
+  const resumes = !isRenewal && (isStopped || dismissesNotice);
+  if (isOutdated === true || resumes || !behavesAlike(rule.currentSpec, spec)) return undefined;
   const { updatedAt } = isRenamed || author !== record.author ? saved : record;
   return { author, followsZone, jobGrants, signature, spec, template, text, updatedAt };
 }

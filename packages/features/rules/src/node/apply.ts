@@ -2,7 +2,7 @@
 
 import type { Attempt, Due, OnNodes, Wanted } from "@pi-controller/feature/resources";
 import { hasSeenApplied } from "@pi-controller/feature/resources";
-import { demand, type Requester } from "@pi-controller/procedures";
+import { demand } from "@pi-controller/procedures";
 import { MAX_GROUP_SIZE } from "@pi-controller/runtime/group-commit";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
@@ -17,13 +17,10 @@ import {
   wantedAt,
 } from "../change.ts";
 import { outputsOf, type RuleEdit } from "../contract/index.ts";
-import type { Submission } from "../messages.ts";
 import { wasSavedBeforehand, wasSentDirectly } from "../migrations/older-nodes.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type PlacedSpec, publishedAt } from "../published.ts";
-import { demandEffects } from "../rights.ts";
 import { shareOf } from "../shares.ts";
-import { digestOf } from "../signature.ts";
 import type { LocalRules } from "./local-rules.ts";
 
 type DueRule = Due<RuleEdit>;
@@ -108,7 +105,7 @@ async function carryOut(
   const { evidence, nodes, rules } = components;
   const { edit, stamp } = due;
   const change = changeOf(due);
-  const { action, name } = change;
+  const { action, isRenewal, name } = change;
   const requester = await evidence.verifyIntent(edit.signature, edit.digest, { isLasting: true });
   const signer = { requester };
   const stored = rules.held(name);
@@ -127,24 +124,8 @@ async function carryOut(
     await noteResult(result);
   }
   if (submission === undefined) return;
-  const author =
-    edit.repeats === undefined ? requester : await confirmedAuthor(components, change, submission, requester);
   const replaces = rules.held(name)?.revision ?? null;
-  await rules.replace({ ...submission, replaces }, { requester: author }, stamp.digest);
-}
-
-/** A text keeps its author when somebody else confirms the edit. Both then need the rights, or anybody could replay an old text. */
-function confirmedAuthor(
-  components: Components,
-  change: Change,
-  { name, node, signature, text }: Submission,
-  confirmer: Requester,
-): Promise<Requester> {
-  const stored = components.rules.held(name);
-  const effects = { before: stored?.spec, signature: stored?.signature, after: specOfChange(change) };
-  demandEffects(components, confirmer, effects);
-  const digest = digestOf(targetsOf(change)[0] ?? node, text);
-  return components.evidence.verifyIntent(signature, digest, { isLasting: true });
+  await rules.replace({ ...submission, replaces, isRenewal }, signer, stamp.digest);
 }
 
 /** The outputs of this node that the rule blocks now, and would no longer block. */

@@ -2,7 +2,7 @@ import type { NewerCopy } from "@pi-controller/feature/old-card";
 import { refusal } from "@pi-controller/feature/testing";
 import { describe, expect, it, vi } from "vitest";
 import { deleteRule, disableRule, enableRule, updateRule } from "../contract/index.ts";
-import { checkAddAtNode, checkReplaceAtNode, deleteAtNode, disableAtNode, renewAtNode } from "../messages.ts";
+import { checkAddAtNode, checkReplaceAtNode, deleteAtNode, disableAtNode } from "../messages.ts";
 import { rulesCollection } from "../published.ts";
 import { type Body, block, deviceOf, is, keep, set, wait, when } from "../testing/sample-rules.ts";
 import { HOUSE, MINUTE, TestHome } from "../testing/test-home.ts";
@@ -73,20 +73,14 @@ describe("a rule's own node", () => {
   const submissionIn = (home: TestHome) => ({
     node: HOUSE,
     name,
-    text: "",
-    signature: "",
-    jobGrants: {},
-    ...published(home)[0]?.signed,
+    text: JSON.stringify(published(home)[0]?.spec),
   });
 
-  it.each([
-    ["other", "ada"],
-    [name, "kim"],
-  ])("refuses a signature that is used as %s by %s", async (as, user) => {
+  it("refuses a text under another rule's name", async () => {
     const home = await homeWith(lighting);
-    await expect(
-      home.call(checkReplaceAtNode, { ...submissionIn(home), name: as }, { user }),
-    ).rejects.toThrow(refusal("PERMISSION_DENIED", "another rule or another user"));
+    await expect(home.call(checkReplaceAtNode, { ...submissionIn(home), name: "other" })).rejects.toThrow(
+      refusal("INVALID_ARGUMENT", "for another rule"),
+    );
   });
 
   it("does not let a new rule replace one of its name", async () => {
@@ -104,7 +98,6 @@ describe("a rule's own node", () => {
     await expect(home.call(deleteAtNode, { node: HOUSE, name })).rejects.toMatchObject(denied);
     await expect(home.call(disableAtNode, { node: HOUSE, name })).rejects.toMatchObject(denied);
     await expect(home.call(checkReplaceAtNode, submission)).rejects.toMatchObject(denied);
-    await expect(home.call(renewAtNode, submission)).rejects.toMatchObject(denied);
   });
 
   it("lets an author who cannot lift blocks edit, disable and delete their own", async () => {

@@ -17,7 +17,7 @@ import { type Explanation, inputsOf, outputsOf, type Rule, type RuleSpec } from 
 import { findCycle } from "../cycles.ts";
 import { thermostatRules } from "../engine/thermostat.ts";
 import { TimeTriggers } from "../engine/time-triggers.ts";
-import type { Replacement, Saved, Submission } from "../messages.ts";
+import type { Proposal, Replacement, Saved, Submission } from "../messages.ts";
 import { followWithdrawals } from "../migrations/withdrawal-follower.ts";
 import type { RulesComponents } from "../ports.ts";
 import { OwnRuleProblems } from "../problems/own-rules.ts";
@@ -193,15 +193,16 @@ export class LocalRules implements Service {
   }
 
   /** Changes nothing. @throws MeshError ALREADY_EXISTS; as `replace` */
-  async checkAdd(submission: Submission, call: CallContext): Promise<void> {
-    const { name } = submission;
+  async checkAdd(proposal: Proposal, call: CallContext): Promise<void> {
+    const { name } = proposal;
     if (this.#rules.has(name)) throw new MeshError("ALREADY_EXISTS", `There is already a rule named ${name}`);
-    await this.checkReplace(submission, call);
+    await this.checkReplace(proposal, call);
   }
 
   /** Changes nothing. @throws MeshError as `replace` */
-  async checkReplace(submission: Submission, call: CallContext): Promise<void> {
-    await this.#trialWrites.add(await this.#admit(submission, call));
+  async checkReplace(proposal: Proposal, { requester }: CallContext): Promise<void> {
+    const unsigned = { ...proposal, signature: "", jobGrants: {} };
+    await this.#trialWrites.add(await this.#admit(unsigned, { requester, isTrial: true }));
   }
 
   /** Changes nothing. @throws MeshError as `delete` */
@@ -214,7 +215,11 @@ export class LocalRules implements Service {
    * @param changeDigest set if the text comes from a change in the mesh, which an old card may be applying for the second time
    * @throws MeshError PERMISSION_DENIED, UNAUTHENTICATED, RESOURCE_EXHAUSTED, UNAVAILABLE, FAILED_PRECONDITION; as `checkRule`
    */
-  replace({ replaces, ...submission }: Replacement, call: Caller, changeDigest?: string): Promise<Saved> {
+  replace(
+    { isRenewal, replaces, ...submission }: Replacement,
+    call: Caller,
+    changeDigest?: string,
+  ): Promise<Saved> {
     const saved = this.#changes.add(submission.name, async (unstored) => {
       call.beginChange?.();
       if (replaces !== undefined && replaces !== (this.held(submission.name)?.revision ?? null))
@@ -223,7 +228,7 @@ export class LocalRules implements Service {
       this.#changeDigests.set(record, changeDigest);
       this.#markRepeated([record]);
       const rule = this.#rules.get(submission.name);
-      const amended = rule && amendedFields(rule, record);
+      const amended = rule && amendedFields(rule, record, isRenewal);
       if (rule === undefined || amended === undefined) return this.#replacement(record);
       const { item, start } = this.#amendment(rule, amended);
       const startAsSaved = (): Promise<LocalRule> => {
@@ -238,7 +243,7 @@ export class LocalRules implements Service {
   }
 
   /**
-   * Replaces a rule's signatures and its author, and nothing else: a running rule does not fire again, and one that the loop
+   * Replaces the signature and author of a template's rule, and nothing else: a running rule does not fire again, and one that the loop
    * guard or an old card has suspended stays suspended. Does nothing if the rule differs from the signed one.
    *
    * @throws MeshError NOT_FOUND, PERMISSION_DENIED, UNAUTHENTICATED, UNAVAILABLE

@@ -1,7 +1,7 @@
+import { editDigestOf } from "@pi-controller/feature/resources";
 import { describe, expect, it } from "vitest";
 import { deleteRule, enableRule } from "../contract/index.ts";
 import { type PublishedRule, rulesCollection } from "../published.ts";
-import { digestOf } from "../signature.ts";
 import { is, set, wait, when } from "../testing/sample-rules.ts";
 import { HOUSE, TestHome } from "../testing/test-home.ts";
 
@@ -123,7 +123,7 @@ it("does not run a copy with another signature, although it has once accepted th
   const { documents, signatures } = home.node(HOUSE);
   const copies = documents.own.collection(rulesCollection);
   const { signature: genuine = "", text = "" } = copies.get("rule")?.signed ?? {};
-  const digest = digestOf(HOUSE, text);
+  const digest = editDigestOf(text);
   await signatures.problemOf({ digest, signature: genuine, rights: [] });
   expect(await signatures.wasAccepted(digest)).toBe(true);
   await home.stop(HOUSE);

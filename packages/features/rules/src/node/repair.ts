@@ -55,7 +55,6 @@ async function verified(
   const signed = signedTextOf({ ...copy, node: nodes.self });
   if (signed === undefined || !copy.spec.enabled) return undefined;
   const { digest, jobGrants, signature, spec, text } = signed;
-  if (spec.placement?.shares.some(({ node }) => node === nodes.self) === false) return undefined;
   const problem = await signatures.problemOf({ digest, signature, rights: rightsToRun(spec, rights) });
   if (problem !== undefined) return undefined;
   const { author, followsZone, isSuspended, revision, updatedAt } = copy;

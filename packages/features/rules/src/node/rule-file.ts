@@ -6,6 +6,7 @@ import { outcomeSchema } from "../contract/index.ts";
 import { pausedSchema } from "../engine/pauses.ts";
 import { isUnmigrated } from "../migrations/old-copies.ts";
 import { type PublishedRule, ruleRecordSchema } from "../published.ts";
+import { editIn } from "../signature.ts";
 
 const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
 
@@ -54,7 +55,9 @@ function publicationOf(record: StoredRule): PublishedRule {
     updatedAt,
   } = record;
   // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
-  const signed = spec.enabled && template === undefined && { text, signature, jobGrants };
+  const hasGrantsTwice = Object.keys(jobGrants).length > 0 && editIn(record) !== undefined;
+  const signed = spec.enabled &&
+    template === undefined && { text, signature, jobGrants: hasGrantsTwice ? {} : jobGrants };
   return {
     author,
     revision,

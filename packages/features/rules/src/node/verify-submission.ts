@@ -1,16 +1,17 @@
 import { type CallContext, demand } from "@pi-controller/procedures";
-import { MeshError, parseInput, parseJson } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import { rightsOf } from "../contract/index.ts";
 import type { Submission } from "../messages.ts";
 import type { RulesComponents } from "../ports.ts";
-import { placedSpecSchema } from "../published.ts";
-import { leadOf } from "../shares.ts";
-import { digestOf } from "../signature.ts";
+import { readSigned } from "../signature.ts";
+import { requireAccount } from "../signing.ts";
 import type { StoredRule } from "./rule-file.ts";
 
 export interface Submitter extends Pick<CallContext, "requester"> {
   /** Set if this node has verified the signature for a node template, and has made the text from that. */
   readonly template?: string | undefined;
+  /** Set for the check before an edit is signed, which stores nothing. */
+  readonly isTrial?: true | undefined;
 }
 
 /**
@@ -19,24 +20,25 @@ export interface Submitter extends Pick<CallContext, "requester"> {
  * @throws MeshError INVALID_ARGUMENT, PERMISSION_DENIED, UNAUTHENTICATED
  */
 export async function verifySubmission(
-  { evidence, nodes, rights }: Pick<RulesComponents, "evidence" | "nodes" | "rights">,
-  { jobGrants, name, signature, text }: Submission,
-  { requester, template }: Submitter,
+  components: Pick<RulesComponents, "evidence" | "nodes" | "rights">,
+  submission: Submission,
+  { isTrial, requester, template }: Submitter,
 ): Promise<Pick<StoredRule, "author" | "jobGrants" | "signature" | "spec" | "template" | "text">> {
-  const spec = parseInput(placedSpecSchema, parseJson(text), "rule");
-  const digest = digestOf(leadOf(spec, nodes.self), text);
-  const signer =
-    template !== undefined ? requester : await evidence.verifyIntent(signature, digest, { isLasting: true });
-  if (spec.placement?.shares.some(({ node }) => node === nodes.self) === false)
-    throw new MeshError("PERMISSION_DENIED", "The signature is for other nodes");
-  if (spec.name !== name || signer.userName !== requester.userName)
-    throw new MeshError("PERMISSION_DENIED", "The signature is for another rule or another user");
-  // The rights of a user who exists only at an OpenID provider cannot be looked up in their absence.
-  if (evidence.recallIntent(signature).signer === undefined)
+  const { evidence, nodes, rights } = components;
+  const signed = readSigned(submission, nodes.self);
+  if (signed?.spec.name !== submission.name)
     throw new MeshError(
-      "PERMISSION_DENIED",
-      "A rule's author needs a user account in the mesh, not only an OpenID login",
+      "INVALID_ARGUMENT",
+      "The text is for another rule, for other nodes, or from a later release",
     );
+  const { digest, jobGrants, signature, spec, text } = signed;
+  const signer =
+    isTrial || template !== undefined
+      ? requester
+      : await evidence.verifyIntent(signature, digest, { isLasting: true });
+  if (signer.userName !== requester.userName)
+    throw new MeshError("PERMISSION_DENIED", "The signature is another user's");
+  if (!isTrial) requireAccount(components, signature);
   for (const access of rightsOf(spec, rights)) demand(requester, access);
   return {
     spec,

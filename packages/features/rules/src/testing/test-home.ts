@@ -8,7 +8,7 @@ import type {
   DeviceKind,
   DeviceState,
 } from "@pi-controller/device-model";
-import type { FeatureContext } from "@pi-controller/feature";
+import type { FeatureContext, SignedRecord } from "@pi-controller/feature";
 import type { StateDisk, StoredText } from "@pi-controller/feature/state";
 import { MemoryDisk, memoryState, type PeerParts, TestMesh } from "@pi-controller/feature/testing";
 import type { CallContext } from "@pi-controller/procedures";
@@ -201,6 +201,11 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
 
   rule(name = "rule"): Promise<Rule> {
     return this.call(getRule, { name }, { at: HOUSE });
+  }
+
+  async signedRecords(kind: string, node = HOUSE): Promise<readonly SignedRecord[]> {
+    const { signedRecords = [] } = this.peer(node).features.rules;
+    return (await signedRecords.find((source) => source.kind === kind)?.list()) ?? [];
   }
 
   deny(user: string, isDenied: (access: Access) => boolean): void {

@@ -406,7 +406,11 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
   expect(await quota()).toMatchObject({ items: [{ pins: 5 }] });
   expect((await peer.request("/api/v2/audit?limit=50")).body).toMatchObject({
     items: expect.arrayContaining([
-      expect.objectContaining({ action: "pin-quotas.set", target: "default", detail: "via restore" }),
+      expect.objectContaining({
+        action: "pin-quotas.restore-saved",
+        target: "default",
+        detail: "via restore",
+      }),
     ]),
   });
   // No password is required if nothing changes.

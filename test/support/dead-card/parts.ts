@@ -1,7 +1,13 @@
 // The backup parts that the house leaves empty. Any other empty part fails the test, as does one of these that has data.
 
 /** These come back only with the whole mesh, so the list of parts that can be restored singly lacks them. */
-export const ONLY_WHOLE: readonly string[] = ["backups", "clusters", "reservations", "unrestored"];
+export const ONLY_WHOLE: readonly string[] = [
+  "backups",
+  "clusters",
+  "machines",
+  "reservations",
+  "unrestored",
+];
 
 export interface EmptyPart {
   readonly reason: string;

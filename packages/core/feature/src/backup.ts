@@ -86,6 +86,36 @@ export function restorableParts(parts: readonly BackupPart[]): readonly Comparab
   return parts.filter((part): part is ComparablePart => part.compare !== undefined);
 }
 
+export type Section = Pick<BackupPart, "compare" | "save" | "schema">;
+
+/** One part for several kinds that users restore under one name. Its data has that of each section under its key, in the order of a restore. */
+export function joinParts(
+  about: Pick<BackupPart, "description" | "name" | "stepTitle">,
+  byKey: Readonly<Record<string, Section>>,
+): BackupPart<Record<string, unknown>> {
+  const sections = Object.entries(byKey);
+  return {
+    ...about,
+    schema: z.object(Object.fromEntries(sections.map(([key, { schema }]) => [key, schema.optional()]))),
+    async save() {
+      const all = await Promise.all(
+        sections.map(async ([key, section]) => [key, await section.save()] as const),
+      );
+      const saved = all.filter(([, data]) => data !== undefined);
+      return saved.length === 0 ? undefined : Object.fromEntries(saved);
+    },
+    async compare(saved, request) {
+      const compared: (PartComparison | undefined)[] = [];
+      for (const [key, section] of sections)
+        if (saved[key] !== undefined) compared.push(await section.compare?.(saved[key], request));
+      return {
+        names: compared.flatMap((each) => each?.names ?? []),
+        differences: compared.flatMap((each) => each?.differences ?? []),
+      };
+    },
+  };
+}
+
 /** The signed records of a part's objects and of their pending changes, each with its object's name. */
 export async function signedObjectsOf(
   { signedChangeKind, signedKind }: BackupPart,

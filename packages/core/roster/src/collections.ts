@@ -11,7 +11,7 @@ import * as z from "zod";
 /** Every node, alive or not, until an operator removes it. For the names and labels that are in force, ask `NodeDirectory`. */
 export const nodesCollection = defineCollection({
   name: "nodes",
-  backup: { part: "nodes" },
+  backup: { part: "machines" },
   schema: nodeRecordSchema,
 });
 

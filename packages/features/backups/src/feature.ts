@@ -14,7 +14,7 @@ import { oldCardProcedures } from "./old-cards.ts";
 import { backupProblemSource } from "./problems/problem-source.ts";
 import { backupProcedures, rekeyingProcedures } from "./procedures.ts";
 import { recoveryKeysOf } from "./secrets/sealing.ts";
-import { targetsBackupPart } from "./targets/backup-part.ts";
+import { targetsBackup } from "./targets/restoring.ts";
 
 export interface BackupsFeature extends Feature {
   /** Finds and opens the backups that clusters are restored from. */
@@ -38,12 +38,12 @@ export function backupsFeature(
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
   const { clusters, deleted, directory, finisher, maker, schedule, targets, maintenance } = modules;
-  const { approvals, targetStore } = modules;
+  const { targetStore } = modules;
   const onChange = (): void => {
     maintenance.checkSoon();
     clusters.checkSoon();
   };
-  return withResources([schedule.store, targetStore.resources], {
+  return withResources([schedule.store, [targetStore.resources, targetsBackup({ ...context, ...modules })]], {
     procedures: [
       ...backupProcedures({ ...context, ...ports, ...modules }),
       ...rekeyingProcedures({ ...context, ...ports, ...modules }, options),
@@ -51,15 +51,7 @@ export function backupsFeature(
       ...oldCardProcedures({ ...ports, ...context }),
     ],
     problems: backupProblemSource({ ...context, ...modules }),
-    backupParts: [
-      modules.unrestored,
-      targetsBackupPart({
-        ...context,
-        approvals,
-        targets,
-        store: targetStore,
-      }),
-    ],
+    backupParts: [modules.unrestored],
     downloads: clusters.downloads,
     uploads: clusters.uploads,
     signedRecords: [deleted.deletions],

@@ -147,7 +147,7 @@ export const successorsCollection = defineCollection({
 /** The original mesh's nodes and their reservations, until machines replace them. */
 export const lostNodesCollection = defineCollection({
   name: "lost-nodes",
-  backup: { part: "nodes" },
+  backup: { part: "machines" },
   schema: savedNodeSchema,
 });
 export const lostReservationsCollection = defineCollection({
@@ -207,9 +207,3 @@ export const targetsCollection = defineCollection({
   backup: { part: "backup-targets" },
   schema: targetRecordSchema,
 });
-
-/** A target in a backup. */
-export const savedTargetSchema = targetRecordSchema
-  .pick({ id: true, kind: true, place: true, mountPoint: true, secretDigest: true })
-  .extend({ node: nodeIdSchema, nodeName: z.string(), isApproved: z.literal(true).exactOptional() });
-export type SavedTarget = z.infer<typeof savedTargetSchema>;

@@ -13,7 +13,7 @@ import { type RestorePartComponents, restorePart } from "./restore-part.ts";
 
 const AT = new Date(0).toISOString();
 const SHED = { id: sampleNodeId(1), name: "shed", labels: {}, model: null };
-const SAVED = { nodes: [SHED], tablets: ["hall"], jobs: ["miner", "report"] };
+const SAVED = { machines: [SHED], tablets: ["hall"], jobs: ["miner", "report"] };
 const kit = await newAgeKey();
 
 /** What has happened since the backup of the mesh `home`. */

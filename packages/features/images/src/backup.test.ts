@@ -1,5 +1,6 @@
 import "./backup.ts";
 import type { BackupPart } from "@pi-controller/feature/backup";
+import type { Saved } from "@pi-controller/feature/resources";
 import { applyAll, type RequestOverrides, restoreRequest, savedBy } from "@pi-controller/feature/testing";
 import { expect, it } from "vitest";
 import { MAX_SAVED_IMAGE_BYTES } from "./contract/index.ts";
@@ -8,7 +9,7 @@ import type { TestImage } from "./testing/archives.ts";
 import { ImageMesh, type ImageNode } from "./testing/image-mesh.ts";
 
 const partOf = (mesh: ImageMesh) =>
-  mesh.peer("a").features.images.backupParts?.[0] as Required<BackupPart<SavedImage[]>>;
+  mesh.peer("a").features.images.backupParts?.[0] as Required<BackupPart<Saved<SavedImage>>>;
 
 const digestsAt = async ({ library }: ImageNode) =>
   (await library.list()).items.filter(({ current }) => current).map(({ digest, name }) => [name, digest]);

@@ -31,10 +31,14 @@ async function start() {
   return mesh;
 }
 
-describeKind(uploads, async () => {
-  const numbered = (sequence: number) => ({ ...NAMED, ...UPLOAD, exposedPorts: [], sequence });
-  return { mesh: await start(), specs: [numbered(1), numbered(2), numbered(3)] as const };
-});
+describeKind(
+  uploads,
+  async () => {
+    const numbered = (sequence: number) => ({ ...NAMED, ...UPLOAD, exposedPorts: [], sequence });
+    return { mesh: await start(), specs: [numbered(1), numbered(2), numbered(3)] as const };
+  },
+  { hasContents: true },
+);
 
 /** Reads the catalog after a record of 0.4.0 has arrived. @param changes what a member has changed after it was signed */
 async function readWith(upload: object | null, changes: object = {}) {

@@ -48,8 +48,6 @@ export class ImageCatalog {
           : "No node has this image any more. Upload it again",
       displayNameOf: (name) => name.replace(/\/(sha256:.{12}).*$/, " ($1)"),
       inReview: "stops",
-      // Its own part saves the archives.
-      backup: false,
       formerly: formerImages,
     });
   }

@@ -1,12 +1,11 @@
+import { Readable } from "node:stream";
 import type { Feature } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
-import { withResources } from "@pi-controller/feature/resources";
+import { type BackupOptions, withResources } from "@pi-controller/feature/resources";
 import type { SourceFile } from "@pi-controller/hosts";
 import type { UploadedImages } from "@pi-controller/kube/images";
 import { implement, withDryRun } from "@pi-controller/procedures";
 import { implementUpload } from "@pi-controller/procedures/upload";
 import { backgroundService, Emitter, type Service } from "@pi-controller/runtime";
-import * as z from "zod";
 import { ImageCatalog, type ImagesContext } from "./catalog.ts";
 import {
   deleteImage,
@@ -20,7 +19,7 @@ import { keepsCopy } from "./keepers.ts";
 import type { ImageLibrary } from "./library.ts";
 import type { NodeImages } from "./node-images.ts";
 import type { ImagesComponents, ImagesOptions, ImagesPorts } from "./ports.ts";
-import { restoreImage, type SavedImage, savedImageSchema, statusCollection } from "./records.ts";
+import { type SavedImage, savedImageSchema, statusCollection } from "./records.ts";
 
 export interface ImagesFeature extends Feature {
   readonly catalog: ImageCatalog;
@@ -50,7 +49,7 @@ export function imagesFeature(
     loaded ??= import("./library.ts").then(({ ImageLibrary }) => new ImageLibrary(components, options));
     return loaded;
   }
-  return withResources([catalog.store], {
+  return withResources([[catalog.store, withArchives(components, library)]], {
     procedures: [
       withDryRun(
         implement(uploads.procedures.undo, async (input, call) => (await library()).undo(input, call)),
@@ -58,9 +57,6 @@ export function imagesFeature(
       implement(listImages, async () => (await library()).list()),
       implement(renewImages, async (_input, call) => (await library()).renew(call)),
       implement(deleteImage, async ({ force, name }, call) => (await library()).delete(name, force, call)),
-      implement(restoreImage, async (input, call) =>
-        (await import("./backup.ts")).uploadSaved(await library(), input, call),
-      ),
     ],
     uploads: [
       implementUpload(uploadImages, async ({ name }, { content }, call) =>
@@ -69,7 +65,6 @@ export function imagesFeature(
     ],
     services: [nodeImagesService(components, fetches)],
     problems: { onRequest: async () => (await import("./problems.ts")).imageProblems(components) },
-    backupParts: [imagesBackupPart(components)],
     images: { find: async (reference) => (await library()).find(reference) },
     archives: {
       async find(reference) {
@@ -88,20 +83,24 @@ export function imagesFeature(
   } satisfies ImagesFeature);
 }
 
-function imagesBackupPart(components: ImagesComponents): BackupPart<SavedImage[]> {
+function withArchives(
+  components: ImagesComponents,
+  library: () => Promise<ImageLibrary>,
+): BackupOptions<SavedImage> {
   const limit = `${MAX_SAVED_IMAGE_BYTES / 1024 ** 2} MiB`;
   return {
-    name: "images",
     description: `Uploaded container images, up to ${limit} in all`,
     stepTitle: "Restore image",
-    schema: z.array(savedImageSchema),
-    async save() {
-      if (components.catalog.store.all().length === 0) return undefined;
-      return (await import("./backup.ts")).saveImages(components);
+    labelOf: ({ name }) => name,
+    list: async () =>
+      components.catalog.store.all().length === 0 ? [] : (await import("./backup.ts")).saveImages(components),
+    planFor: async (saved, context) => (await import("./backup.ts")).planFor(components, saved, context),
+    contents: {
+      shape: savedImageSchema.shape,
+      put: async ({ archive = "", name }, call) =>
+        (await library()).upload(Readable.from([Buffer.from(archive, "base64")]), name, call),
     },
-    compare: async (saved, request) =>
-      (await import("./backup.ts")).compareImages(components, saved, request),
-    remarks(saved) {
+    remarks({ resources: saved }) {
       const held = new Set(saved.filter(({ archive }) => archive !== undefined).map(({ digest }) => digest));
       const missing = saved.filter(({ digest }) => !held.has(digest)).map(({ name }) => name);
       if (missing.length === 0) return [];

@@ -1,6 +1,5 @@
 import { hash } from "node:crypto";
 import { defineCollection } from "@pi-controller/document";
-import { procedure } from "@pi-controller/procedures/contract";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import { imageStates, uploads } from "./contract/index.ts";
@@ -36,13 +35,3 @@ export const savedImageSchema = z.object({
   archive: z.string().optional(),
 });
 export type SavedImage = z.infer<typeof savedImageSchema>;
-
-export const restoreImage = procedure({
-  name: "images.restore",
-  summary: "Upload an image from a backup",
-  input: z.strictObject({ name: uploads.spec.shape.name, archive: z.string() }),
-  output: z.null(),
-  right: { verb: "create", resource: "images" },
-  changes: "configuration",
-  isUntimed: true,
-});

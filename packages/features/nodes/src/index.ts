@@ -1,10 +1,10 @@
 // The API for nodes, their metrics and events. The rules behind it are in `core/roster`.
 import type { Feature } from "@pi-controller/feature";
 import { withResources } from "@pi-controller/feature/resources";
-import { nodesBackupPart } from "./backup-part.ts";
 import { collectNodeMetrics } from "./metrics.ts";
 import { type NamesContext, NodeNames, type PrepareRename } from "./naming.ts";
 import { type NodeProceduresComponents, nodeProcedures } from "./procedures.ts";
+import { machinesBackupPart } from "./saved-machines.ts";
 
 export { type ClockFeature, clockFeature } from "./clock.ts";
 export { type LocationFeature, locationFeature } from "./location.ts";
@@ -31,6 +31,6 @@ export function nodesFeature(context: NamesContext, ports: NodesPorts): NodesFea
     names,
     procedures: nodeProcedures({ ...ports, clock, nodes: { ...roster, update: names.update.bind(names) } }),
     metrics: (scrape) => collectNodeMetrics(roster.mesh(), scrape),
-    backupParts: [nodesBackupPart(roster)],
+    backupParts: [machinesBackupPart(roster)],
   });
 }

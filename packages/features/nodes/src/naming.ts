@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { MeshContext } from "@pi-controller/feature";
+import { describeChanges } from "@pi-controller/feature/backup";
 import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
 import { type Naming, splitLabels } from "@pi-controller/roster";
@@ -60,8 +61,16 @@ export class NodeNames {
       file: { names: () => roster.all().map(({ id }) => id) },
       displayNameOf: (id) => nodes.nameOf(id),
       recordKind: "node-label",
-      // The nodes' part also has their boards and addresses, and those that nobody has edited.
-      backup: false,
+      restorable: (spec) =>
+        roster.all().some(({ id }) => id === spec.id)
+          ? spec
+          : "This node is no longer in the mesh: add a machine, and give it this name manually",
+      backup: {
+        description: "Node names and labels",
+        list: () => roster.all().flatMap(({ id }) => this.store.find(id)?.spec ?? []),
+        labelOf: ({ id, name = id }) => name,
+        describeChange: (current, saved) => describeChanges(current, { displayName: null, ...saved }),
+      },
       formerly: formerLabels,
     });
     roster.follow({

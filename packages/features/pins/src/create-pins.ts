@@ -15,7 +15,7 @@ import {
 import { type Implementation, within } from "@pi-controller/procedures";
 import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
-import { type PinBackups, pinBackups } from "./backup/pin-backups.ts";
+import { type PinBackups, pinBackups, settingsPart } from "./backup/pin-backups.ts";
 import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
 import { PinLimits } from "./limits/pin-limits.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
@@ -151,8 +151,10 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   });
   const shared = { ...components, settings, ...stopsOf(() => service) };
   const useCases = gpioUseCases({ ...shared, feed: pins.changes });
+  const backups = pinBackups({ ...components, pinLimits, settings, useCases });
   return {
-    ...pinBackups({ ...components, pinLimits, settings, useCases }),
+    ...backups,
+    backupParts: [settingsPart(limits.backupParts ?? []), ...backups.backupParts],
     useCases,
     reservationsNamed: useCases.find,
     own: pins,

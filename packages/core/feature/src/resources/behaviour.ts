@@ -1,5 +1,6 @@
 // What a feature tells the store about a kind, besides its declaration. Types only.
 import type { CallContext, Requester } from "@pi-controller/procedures";
+import type * as z from "zod";
 import type { BackupPart, PartRestoreRequest } from "../backup.ts";
 import type { Conflict } from "../conflicts.ts";
 import type { FeatureContext } from "../index.ts";
@@ -73,15 +74,46 @@ export interface Saved<Spec> {
   readonly nodeNames: Readonly<Record<string, string>>;
 }
 
+/** How a restore would change one resource, or why it cannot. Undefined if there is nothing to do. */
+export type RestorePlan<Spec> =
+  | { readonly change: string; readonly caveat?: string | undefined; readonly spec: Spec }
+  | { readonly change: string; readonly problem: string }
+  | undefined;
+
+export interface PlanContext<Spec> {
+  readonly request: PartRestoreRequest;
+  readonly backup: Saved<Spec>;
+  /** Compares a spec with the stored one. */
+  standard(this: void, spec: Spec): RestorePlan<Spec>;
+}
+
 export interface BackupOptions<Spec> extends Partial<BackupPart<Saved<Spec>>> {
   /** What a restore calls it, and users choose it by, if that is not its name. */
-  labelOf?(this: void, saved: Spec): string;
-  /** By default, a backup has every resource. */
+  labelOf?(this: void, saved: Spec, nodeNames: Saved<Spec>["nodeNames"]): string;
+  /** By default, a backup has every resource that has an edit. */
   isSaved?(this: void, resource: Stored<Spec>): boolean;
+  /** Replaces the stored specs, if a backup needs more than those. */
+  list?(this: void): readonly Spec[] | Promise<readonly Spec[]>;
+  /** Names the differences for a restore's plan, in place of `Behaviour.describe`. */
+  describeChange?(this: void, current: Spec, saved: Spec): string | undefined;
+  /** For a restore that depends on more than the stored spec. @param saved with the nodes that succeed its own */
+  planFor?(
+    this: void,
+    saved: Spec,
+    context: PlanContext<Spec>,
+  ): RestorePlan<Spec> | Promise<RestorePlan<Spec>>;
+  /**
+   * For a kind whose record only names its contents, such as an archive. `list` and `planFor` then give objects of this shape,
+   * and `put` checks and stores one like a new upload.
+   */
+  readonly contents?: {
+    readonly shape: z.ZodRawShape;
+    put(saved: Spec, call: CallContext): Promise<unknown>;
+  };
   /** Runs after one of them has been restored. @param saved as the backup has it */
   afterRestore?(this: void, saved: Spec, request: PartRestoreRequest): unknown;
-  /** Whether this restore brings back none of them. */
-  isSkipped?(this: void, request: PartRestoreRequest): boolean;
+  /** Whether this restore leaves it out. */
+  isSkipped?(this: void, request: PartRestoreRequest, saved: Spec): boolean;
 }
 
 /** For a kind whose declaration has a `secret`. */

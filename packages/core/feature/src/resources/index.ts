@@ -1,4 +1,14 @@
-export type { Behaviour, Change, Formerly, ResourceContext, Saved, Stored } from "./behaviour.ts";
+export type {
+  BackupOptions,
+  Behaviour,
+  Change,
+  Formerly,
+  PlanContext,
+  ResourceContext,
+  RestorePlan,
+  Saved,
+  Stored,
+} from "./behaviour.ts";
 export { decodeAny, digestOf as editDigestOf, type Edit, type EditRecord, hasSeen, MAIN } from "./edit.ts";
 export { type Founder, firstEdit } from "./first-edit.ts";
 export { historyOf, type Revision, undo } from "./history.ts";

@@ -3,6 +3,7 @@ import type { ResourceVerb } from "@pi-controller/procedures/resource";
 import type { BackupPart } from "../backup.ts";
 import type { Feature } from "../index.ts";
 import { backupOf } from "./backup-part.ts";
+import type { BackupOptions } from "./behaviour.ts";
 import { deletionsOf } from "./deletions.ts";
 import { fileImplementations } from "./file-items.ts";
 import { historyOf, historyProcedure, type Revision, undo } from "./history.ts";
@@ -13,16 +14,20 @@ import { ResourceStore } from "./store.ts";
 /** A store of any kind. Its spec's type is known only to its feature. */
 export type AnyStore = ResourceStore<object, unknown>;
 
+/** A store, and the changes to its backup part if those need objects that are made after the store. */
+type Kind = Pick<AnyStore, "log"> | readonly [store: Pick<AnyStore, "log">, backup: BackupOptions<object>];
+
 /** Adds what the stores give their kinds to a feature's own parts. They are loaded before any of its services starts. */
 export function withResources<Own extends object>(
-  kinds: readonly { readonly log: AnyStore["log"] }[],
+  kinds: readonly Kind[],
   own: Feature & Own,
 ): Own & Feature & { readonly resources: readonly AnyStore[] } {
-  const stores = kinds.map(asAnyStore);
-  const backups = stores.flatMap((store) => {
-    const { backup = {} } = store.behaviour;
-    return backup === false ? [] : backupOf(store, backup);
+  const entries = kinds.map((kind) => {
+    const store = asAnyStore("log" in kind ? kind : kind[0]);
+    return { store, backup: "log" in kind ? (store.behaviour.backup ?? {}) : kind[1] };
   });
+  const stores = entries.map(({ store }) => store);
+  const backups = entries.flatMap(({ backup, store }) => (backup === false ? [] : backupOf(store, backup)));
   // A feature may bring its own handler for a standard procedure.
   const replaced = new Set(own.procedures?.map(({ definition }) => definition));
   return {

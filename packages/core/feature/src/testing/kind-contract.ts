@@ -28,11 +28,14 @@ export interface KindUnderTest<Spec> {
 
 const SETTLE_MS = 1_000;
 
-/** @param options.isFinal for a kind whose resources cannot change, and stay deleted */
+/**
+ * @param options.isFinal for a kind whose resources cannot change, and stay deleted
+ * @param options.hasContents for a kind whose backups need contents that the specs only name. Its own tests restore those
+ */
 export function describeKind<Spec extends object>(
   kind: Pick<ResourceKind<Spec>, "kind" | "nameOf" | "noun">,
   create: () => Promise<KindUnderTest<Spec>>,
-  { isFinal = false } = {},
+  { hasContents = false, isFinal = false } = {},
 ): void {
   async function start() {
     const { mesh, specs } = await create();
@@ -58,7 +61,7 @@ export function describeKind<Spec extends object>(
     /** Saves the first spec, backs it up, deletes it, and applies the backup. @returns whether backups have the kind */
     async function deleteAndRestore(): Promise<boolean> {
       const { backup } = storeAt("a").behaviour;
-      const partName = backup === false ? undefined : (backup?.name ?? kind.kind);
+      const partName = backup === false || hasContents ? undefined : (backup?.name ?? kind.kind);
       const part = featureAt("a").backupParts?.find((each) => each.name === partName);
       await save("a", specs[0]);
       const saved = part && (await savedBy(part));

@@ -1,4 +1,4 @@
-import { ResourceStore, type Saved, secretDigestOf } from "@pi-controller/feature/resources";
+import { ResourceStore, secretDigestOf } from "@pi-controller/feature/resources";
 import { PLACEHOLDER, secretsFormat } from "@pi-controller/feature/secrets";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { alertChannels, type ChannelSpec, type ChannelView, type Destination } from "../contract/index.ts";
@@ -55,7 +55,7 @@ export class ChannelStore {
         },
         secretOf: async (text, { kind }) => (await import("./destination.ts")).readDestination(kind, text),
       },
-      backup: { name: "alerts", save: () => this.#saved() },
+      backup: { name: "alerts", list: () => this.#saved() },
       formerly: formerChannels(context.documents.mesh),
     });
     const forget = () => void (this.#all = undefined);
@@ -64,10 +64,8 @@ export class ChannelStore {
   }
 
   /** With the destinations that this node holds. Replacing the mesh's keys opens no sealed copy, and alerts must go on afterwards. */
-  #saved(): Saved<ChannelSpec> | undefined {
-    const { secret } = this.resources;
-    const resources = this.resources.all().map(({ spec }) => secret?.reveal(spec) ?? spec);
-    return resources.length === 0 ? undefined : { resources, nodeNames: {} };
+  #saved(): ChannelSpec[] {
+    return this.resources.all().map(({ spec }) => this.resources.secret?.reveal(spec) ?? spec);
   }
 
   /** In order of name. */

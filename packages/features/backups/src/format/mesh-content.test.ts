@@ -5,17 +5,21 @@ const backups = {
   kit: { recipient: "age1", createdAt: new Date().toISOString(), createdBy: "ada" },
   schedule: { everyHours: 24, keep: 14 },
 };
+const quotas = [{ namespace: "default", pins: 3 }];
+const policy = { onUnderVoltage: "stop" };
 const foundingParts = {
   users: [{ statement: "{}" }],
-  settings: { quotas: [{ namespace: "default", pins: 3 }], policy: { onUnderVoltage: "stop" } },
-  nodes: [{ id: "node-one-00001", name: "pi-a", labels: {}, model: null }],
+  settings: { quotas: { resources: quotas }, policy: { resources: [policy] } },
+  machines: [{ id: "node-one-00001", name: "pi-a", labels: {}, model: null }],
   reservations: [{ node: "node-one-00001", resource: "GPIO17", mode: "output" }],
   clusters: [{ id: "lab" }],
 };
-const { users, settings, ...sameName } = foundingParts;
+const { users, machines, settings: _, ...sameName } = foundingParts;
 const layout = {
   statements: users,
-  ...settings,
+  quotas,
+  policy,
+  nodes: machines,
   ...sameName,
   backups,
   secrets: [],

@@ -56,10 +56,14 @@ export const meshContentSchema = z.object({
 });
 export type MeshContent = z.infer<typeof meshContentSchema>;
 
+const savedSettingsSchema = z.record(z.string(), z.object({ resources: z.array(z.unknown()) }).optional());
+
 /** Lays out the saved parts for `mesh.json`. The inverse of `partsOf`. */
 export function contentOf(saved: SavedParts, backups: MeshContent["backups"]): MeshContent {
-  const { users = [], settings, nodes = [], reservations = [], clusters = [], ...parts } = saved;
-  const { quotas = [], policy = {} } = savedPartsSchema.parse(settings ?? {});
+  const { users = [], settings, machines: nodes = [], reservations = [], clusters = [], ...parts } = saved;
+  const kinds = savedSettingsSchema.parse(settings ?? {});
+  const quotas = kinds["quotas"]?.resources ?? [];
+  const [policy = {}] = kinds["policy"]?.resources ?? [];
   const content = { statements: users, quotas, policy, nodes, reservations, clusters, parts, backups };
   // Not parsed: one invalid record must not prevent a backup. The trial restore finds and reports it.
   return { ...content, secrets: [], suspended: {}, lapsed: [] } as MeshContent;
@@ -70,8 +74,8 @@ export function partsOf(content: MeshContent): SavedParts {
   return {
     ...withoutRetiredParts(parts),
     users: statements,
-    settings: { quotas, policy },
-    nodes,
+    settings: { quotas: { resources: quotas }, policy: { resources: [policy] } },
+    machines: nodes,
     reservations,
     clusters,
   };

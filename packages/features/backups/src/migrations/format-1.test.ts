@@ -39,7 +39,7 @@ async function opened(content: object) {
 
 it("gives a backup of e8588053 the fields that it lacks", async () => {
   const { content } = await opened(firstLayout);
-  expect(content).toEqual({ ...firstLayout, parts: {}, secrets: [], suspended: {}, lapsed: [] });
+  expect(content).toEqual({ ...firstLayout, parts: { nodes: [pi] }, secrets: [], suspended: {}, lapsed: [] });
 });
 
 it("names what 0.3.0 never saved, and the machines that lack their addresses", async () => {
@@ -50,7 +50,7 @@ it("names what 0.3.0 never saved, and the machines that lack their addresses", a
   ]);
 });
 
-it("opens a backup of 0.4.0 unchanged, and without remarks", async () => {
+it("opens all of a backup of 0.4.0, without remarks", async () => {
   const saved = {
     ...firstLayout,
     parts: { lamps: ["porch"] },
@@ -58,5 +58,5 @@ it("opens a backup of 0.4.0 unchanged, and without remarks", async () => {
     lapsed: ["Flag holiday"],
   };
   const { content, remarks } = await opened({ ...saved, escrow: [] });
-  expect([content, remarks]).toEqual([{ ...saved, secrets: [] }, []]);
+  expect([content, remarks]).toEqual([{ ...saved, parts: { ...saved.parts, nodes: [pi] }, secrets: [] }, []]);
 });

@@ -21,7 +21,8 @@ export const format1Schema = meshContentSchema
     lapsed: shape.lapsed.default([]),
   })
   .transform(({ escrow, ...content }) => ({
-    content: { ...content, secrets: escrow ?? [] },
+    // One list had both the machines, and their names and labels.
+    content: { ...content, parts: { ...content.parts, nodes: content.nodes }, secrets: escrow ?? [] },
     remarks: escrow === undefined ? neverSaved(content.nodes) : [],
   }));
 

@@ -101,7 +101,25 @@ const removals = formerSource(
   }),
 );
 
-export const formerTargets: Formerly = { sources: [approvals, removals], endedWithRecord: true };
+const savedTargetsSchema = z.array(
+  z.looseObject({ node: z.string(), nodeName: z.string(), isApproved: z.boolean().default(false) }),
+);
+
+/** A backup had a list, in which each target named its node. @returns any other data unchanged */
+export function fromSavedList(saved: unknown): unknown {
+  const { data: resources } = savedTargetsSchema.safeParse(saved);
+  if (resources === undefined) return saved;
+  return {
+    resources,
+    nodeNames: Object.fromEntries(resources.map(({ node, nodeName }) => [node, nodeName])),
+  };
+}
+
+export const formerTargets: Formerly = {
+  sources: [approvals, removals],
+  endedWithRecord: true,
+  backup: fromSavedList,
+};
 
 const ownTargets: FormerFile = { name: "backup-targets", sealedWith: "backup targets" };
 const ownRemovals: FormerFile = { name: "backup-target-removals.json" };

@@ -123,7 +123,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
   const pins = next.preparePins(content, founder);
   if (pins === undefined) throw new MeshError("DATA_LOSS", "A reservation or quota of this mesh is invalid");
   const { settings, ...parts } = wholeParts(
-    { ...content.parts, nodes: content.nodes, settings: pins.settings },
+    { ...content.parts, machines: content.nodes, settings: pins.settings },
     leaveOut,
   );
   await next.state.open("restored", pendingRestoreFormat).set({

@@ -5,14 +5,12 @@ import * as z from "zod";
 import { rekeyPlanText } from "../cli/rekeying.ts";
 import type { RekeyPlan } from "../contract/index.ts";
 import { contentOf, type MeshContent } from "../format/mesh-content.ts";
-import { type TargetsPartComponents, targetsBackupPart } from "../targets/backup-part.ts";
+import { startMesh } from "../targets/targets.fixture.ts";
 import { contentItems, partRemarks, staysBehind } from "./plan.ts";
 
 it("asks for a new login for a server's target, and carries only a folder's over", async () => {
-  const store = { logins: { secrets: {} } };
-  const parts = [
-    targetsBackupPart({ store, targets: { all: () => [] } } as unknown as TargetsPartComponents),
-  ];
+  const { mesh } = await startMesh("a");
+  const { backupParts: parts = [] } = mesh.peer("a").features.backups;
   const home = { node: sampleNodeId(1), nodeName: "shed" };
   const saved = [
     { ...home, id: "01JAAAAAAAAAAAAAAAAAAAA001", kind: "folder", place: "/mnt/usb" },

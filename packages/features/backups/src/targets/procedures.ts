@@ -2,13 +2,7 @@
 import type { FeatureContext } from "@pi-controller/feature";
 import { historyOf } from "@pi-controller/feature/resources";
 import { requireSigner } from "@pi-controller/feature/signing";
-import {
-  type CallContext,
-  type Implementation,
-  implement,
-  isAway,
-  procedure,
-} from "@pi-controller/procedures";
+import { type Implementation, implement, isAway, procedure } from "@pi-controller/procedures";
 import { errorCode, SerialQueue } from "@pi-controller/runtime";
 import { MeshError, nodeIdSchema, ulidSchema } from "@pi-controller/schema";
 import * as z from "zod";
@@ -23,15 +17,10 @@ import {
 import { type TargetRecord, targetsCollection } from "../records.ts";
 import type { Approvals } from "./approvals.ts";
 import { kitRequired } from "./copy-target.ts";
-import type { NewTarget, TargetStore } from "./target-store.ts";
+import type { TargetStore } from "./target-store.ts";
 import type { Targets } from "./targets.ts";
 
 const addressShape = { node: nodeIdSchema, id: ulidSchema };
-const testedShape = {
-  id: ulidSchema,
-  settings: targetSettingsSchema,
-  mountPoint: z.string().max(4_096).optional(),
-};
 const atNode = {
   at: ({ node }: { readonly node: string }) => node,
   effect: "write",
@@ -47,12 +36,19 @@ const testTarget = procedure({
     /** The targets that may be added again unchanged. */
     unapproved: z.array(ulidSchema),
   }),
-  output: z.union([z.object({ hostKey: z.string() }), z.object(testedShape)]),
+  output: z.union([
+    z.object({ hostKey: z.string() }),
+    z.object({
+      id: ulidSchema,
+      settings: targetSettingsSchema,
+      mountPoint: z.string().max(4_096).optional(),
+    }),
+  ]),
   right: addBackupTarget.right,
   idempotency: "none",
 });
 
-const adoptTarget = procedure({
+export const adoptTarget = procedure({
   ...atNode,
   name: "backup-targets.adopt",
   summary: "Start copying to a backup target that has just been signed",
@@ -68,18 +64,6 @@ const dropTarget = procedure({
   input: z.strictObject({ ...addressShape, isRemoved: z.boolean() }),
   output: z.null(),
   right: removeBackupTarget.right,
-});
-
-/** Unlike `addBackupTarget`, it keeps the id, by which apps name the target, and does not need the drive or server. */
-export const restoreTarget = procedure({
-  name: "backup-targets.restore",
-  summary: "Give a node a saved backup target",
-  input: z.strictObject({ ...addressShape, ...testedShape, isApproved: z.boolean() }),
-  output: z.null(),
-  right: addBackupTarget.right,
-  changes: "configuration",
-  idempotency: "none",
-  isUntimed: true,
 });
 
 interface Components extends Pick<FeatureContext, "calls" | "documents" | "membership" | "nodes"> {
@@ -98,12 +82,6 @@ function additionProcedures(components: Components): readonly Implementation[] {
   const { approvals, calls, kit, maintenance, targets, targetStore } = components;
   /** Keeps simultaneous requests from adding one target twice. */
   const additions = new Map<string, SerialQueue>();
-  async function save(target: NewTarget, isRestored: boolean, call: CallContext) {
-    const { id, node } = target;
-    await targetStore.save(target, call);
-    const { version } = targetStore.resources.require(id);
-    return calls.call(adoptTarget, { node, id, isRestored, version }, call);
-  }
   return [
     implement(addBackupTarget, async (addition, call) => {
       const { kind, node, place } = addition;
@@ -119,15 +97,17 @@ function additionProcedures(components: Components): readonly Implementation[] {
           call,
         );
         if ("hostKey" in tested) return { hostKey: tested.hostKey, target: null };
-        return { hostKey: null, target: await save({ ...tested, node, isApproved: true }, false, call) };
+        await targetStore.save({ ...tested, node, isApproved: true }, call);
+        const { id, version } = targetStore.resources.require(tested.id);
+        return {
+          hostKey: null,
+          target: await calls.call(adoptTarget, { node, id, isRestored: false, version }, call),
+        };
       });
     }),
     implement(testTarget, ({ node: _node, unapproved, ...settings }) =>
       targets.test(settings, { lacksKit: kit.recipients().length === 0, unapproved }),
     ),
-    implement(restoreTarget, async (target, call) => {
-      await save(target, true, call);
-    }),
     implement(adoptTarget, async ({ id, ...edit }) => {
       await targets.adopt(id, edit);
       maintenance.checkSoon();

@@ -11,7 +11,7 @@ import { type FormerTarget, formerTargetIn, formerTargets, isRetired } from "../
 import type { TargetRecord } from "../records.ts";
 import type { TargetSettings } from "./copy-target.ts";
 
-export interface NewTarget extends Pick<TargetSpec, "id" | "isApproved" | "mountPoint" | "node"> {
+interface NewTarget extends Pick<TargetSpec, "id" | "isApproved" | "mountPoint" | "node"> {
   readonly settings: TargetSettings;
 }
 
@@ -36,7 +36,6 @@ export class TargetStore {
         placementOf: (spec) => ({ recipients: this.nodesOf(spec) }),
         placementOfOthers: (secret) => this.#placementOfFormer(secret),
       },
-      backup: false,
       formerly: formerTargets,
     });
     this.logins = this.resources.secret as SecretField<TargetSpec>;
@@ -119,7 +118,7 @@ export class TargetStore {
   /** Signs a target with the standbys that suit it now. @throws MeshError as `ResourceStore.edit` */
   save({ settings, ...target }: NewTarget, call: CallContext): Promise<void> {
     const { kind, place } = settings;
-    const server = { login: settings, standbys: this.#standbysFor(target) };
+    const server = { login: settings, standbys: this.standbysFor(target) };
     return this.resources.save(
       { ...target, kind, place, ...(kind === "folder" ? { login: null, standbys: [] } : server) },
       call,
@@ -141,7 +140,7 @@ export class TargetStore {
   }
 
   /** Those that have the login already come first, then those at the node's site, since a NAS may be out of reach from others. */
-  #standbysFor({ id, node }: Pick<TargetSpec, "id" | "node">): NodeId[] {
+  standbysFor({ id, node }: Pick<TargetSpec, "id" | "node">): NodeId[] {
     const { nodes, siteOf } = this.#context;
     const digest = this.digestOf(id);
     const holders = digest === undefined ? [] : this.logins.secrets.holdersOf(digest);

@@ -10,9 +10,9 @@ import { addBackupTarget } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import { manifest } from "../manifest.ts";
 import { Approvals } from "./approvals.ts";
-import { targetsBackupPart } from "./backup-part.ts";
 import type { CopyTarget, TargetSettings } from "./copy-target.ts";
 import { targetProcedures } from "./procedures.ts";
+import { targetsBackup } from "./restoring.ts";
 import { TargetStore } from "./target-store.ts";
 import { Targets } from "./targets.ts";
 // Preloaded, because the virtual clock does not wait for imports.
@@ -97,14 +97,16 @@ export async function startMesh(...names: string[]) {
       const procedures = targetProcedures({ ...parts, targetStore: store });
       const own = {
         approvals,
-        backupParts: [targetsBackupPart(parts)],
         procedures,
         services: [targets],
         store,
         targets,
       };
       return {
-        backups: withResources([store.resources], own as Feature & typeof own) as Feature & typeof own,
+        backups: withResources(
+          [[store.resources, targetsBackup({ ...parts, targetStore: store })]],
+          own as Feature & typeof own,
+        ) as Feature & typeof own,
       };
     },
   });

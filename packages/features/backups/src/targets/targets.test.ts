@@ -13,11 +13,11 @@ describeKind(backupTargets, async () => {
     node,
     kind: BUCKET.kind,
     place: BUCKET.place,
-    standbys: [],
+    standbys: [other],
     isApproved: true,
     login: BUCKET,
   };
-  return { mesh, specs: [spec, { ...spec, standbys: [other] }, { ...spec, isApproved: false }] };
+  return { mesh, specs: [spec, { ...spec, standbys: [] }, { ...spec, isApproved: false }] };
 });
 
 it("refuses a stale revision when it removes a target that the store lacks", async () => {
@@ -99,7 +99,7 @@ describe("a target on a server", () => {
   it("is restored with its login from a backup", async () => {
     const { add, cardsWith, copy, mesh } = await startMesh("a", "b");
     await add("a");
-    const [part = expect.unreachable()] = mesh.peer("b").features.backups.backupParts;
+    const [part = expect.unreachable()] = mesh.peer("b").features.backups.backupParts ?? [];
     const [saved, secrets] = [await savedBy(part), openedAt(mesh.node("b"))];
     await mesh.call(removeBackupTarget, { id: ID, node: mesh.node("a").id });
     await copy();

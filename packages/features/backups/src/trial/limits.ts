@@ -13,6 +13,7 @@ export const UNTRIED: Readonly<Record<string, string>> = {
   firewall: OWN_MACHINE,
   "job-directories": "Only the emergency kit opens the files",
   "mesh-address": "It needs the mesh's own network",
+  nodes: "The saved nodes are lost until machines replace them",
   outputs: "A protection keeps an output off until its sensors report",
   "read-only-system": OWN_MACHINE,
   unrestored: "Only the emergency kit opens the earlier backup in it",

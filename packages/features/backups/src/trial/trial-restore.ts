@@ -41,11 +41,11 @@ async function outcomeOf(components: Components, content: RestoreContent | undef
     throw new MeshError("INTERNAL", "The founding of the mesh has left no data to restore");
   const { calls, context } = await unattended.logIn(content.token);
   // Machines that were added by their address are back in the roster, and not lost.
-  const machines = (savedNodeSchema.array().safeParse(layer.parts["nodes"]).data ?? []).filter(({ id }) =>
+  const machines = (savedNodeSchema.array().safeParse(layer.parts["machines"]).data ?? []).filter(({ id }) =>
     roster.all().some((node) => node.id === id),
   );
   const waitingParts = () => ({
-    nodes: [...documents.mesh.collection(lostNodesCollection).all(), ...machines],
+    machines: [...documents.mesh.collection(lostNodesCollection).all(), ...machines],
     reservations: documents.mesh.collection(lostReservationsCollection).all(),
   });
   const findings = await tryParts({ ...components, waitingParts }, layer.parts, {

@@ -40,7 +40,7 @@ function refusing(
 async function trial(parts: readonly BackupPart[], saved: SavedParts, digests: readonly string[] = []) {
   const real = systemClock();
   const clock = { setTimer: (callback: () => void) => real.setTimer(callback, 0) };
-  const components = { clock, parts: () => parts, waitingParts: () => ({ nodes: [{ name: "hall" }] }) };
+  const components = { clock, parts: () => parts, waitingParts: () => ({ machines: [{ name: "hall" }] }) };
   const request = { secrets: digests.map((digest) => ({ digest, content: null })) };
   return verdictOf(
     await tryParts(
@@ -81,9 +81,9 @@ it("fails if a part without a comparison saves something else afterwards", async
 });
 
 it("fails if a saved node is not listed as lost", async () => {
-  const parts = [{ ...partNamed("nodes"), schema: z.unknown() }];
-  expect(await trial(parts, { nodes: [{ name: "hall" }] })).toEqual(PASSED);
-  expect(await trial(parts, { nodes: [{ name: "hall" }, { name: "shed" }] })).toEqual(failure("nodes"));
+  const parts = [{ ...partNamed("machines"), schema: z.unknown() }];
+  expect(await trial(parts, { machines: [{ name: "hall" }] })).toEqual(PASSED);
+  expect(await trial(parts, { machines: [{ name: "hall" }, { name: "shed" }] })).toEqual(failure("machines"));
 });
 
 it("fails for invalid data, even in a part that it does not restore", async () => {

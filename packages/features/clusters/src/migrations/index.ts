@@ -33,7 +33,10 @@ const templates = formerSource(
   },
 );
 
-export const formerTemplates: Formerly = { sources: withLostEdits(templates) };
+export const formerTemplates: Formerly = {
+  sources: withLostEdits(templates),
+  backup: (resources) => ({ resources }),
+};
 
 /** All revisions of a template were one secret. */
 function textsOf(secret: unknown): string[] {

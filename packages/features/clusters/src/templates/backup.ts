@@ -1,11 +1,11 @@
-// Templates in backups of the mesh. Restoring one needs a user's signature, so it goes through `cluster-templates.apply`.
+// The contents of templates in backups of the mesh.
 
 import { isDeepStrictEqual } from "node:util";
-import type { Difference, PartComparison, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { applyTemplate } from "../contract/index.ts";
+import type { PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { RestorePlan } from "@pi-controller/feature/resources";
 import type { SavedTemplate } from "../records.ts";
 import { differences } from "./differences.ts";
-import { unpack } from "./packing.ts";
+import { pack, unpack } from "./packing.ts";
 import { HIDDEN } from "./read-registries.ts";
 import { openRevision } from "./sealed-revisions.ts";
 import { EMPTY_TEMPLATE, SECTIONS, type Template } from "./template.ts";
@@ -33,48 +33,43 @@ export async function saveTemplates(
   return saved;
 }
 
-export async function compareTemplates(
+export async function planFor(
   store: TemplateStore,
-  saved: readonly SavedTemplate[],
-  { calls, context, secrets }: PartRestoreRequest,
-): Promise<PartComparison> {
-  await store.fetch(
-    saved.map(({ name }) => name),
-    context,
-  );
-  const compare = (entry: SavedTemplate): Difference[] => {
-    const { description, name, packed } = entry;
-    const summary = store.all().find((each) => each.name === name);
-    // Without the current contents, a restore would drop the secrets that their holders still have.
-    const current =
-      summary && (store.mayBeHeld(summary) ? store.latest(name) : store.find(summary))?.template;
-    const whole = openRevision(entry, secrets);
-    const { missing, template } = whole
-      ? { missing: [], template: unpack(whole) }
-      : withSecretsOf(current ?? EMPTY_TEMPLATE, unpack(packed));
-    if (isDeepStrictEqual(current, template) && summary?.description === description) return [];
-    const changes = current === undefined ? ["Create it"] : differences(current, template);
-    const note =
-      missing.length === 0 || whole === null ? "" : ` (the backup does not contain ${missing.join(", ")})`;
-    const source = JSON.stringify({
-      name,
-      description,
-      ...Object.fromEntries(SECTIONS.map((section) => [section, template[section]])),
-      registries: template.registries,
-      manifests: template.manifests.map((each) => ({ name: each.name, file: each.name })),
-    });
-    const files = Object.fromEntries(template.manifests.map((each) => [each.name, each.text]));
-    const change = `${changes.join("; ") || "Change its description"}${note}`;
-    return [
-      {
-        name,
-        change,
-        caveat: note || undefined,
-        apply: () => calls.call(applyTemplate, { source, files }, context),
-      },
-    ];
+  saved: SavedTemplate,
+  { context, secrets }: PartRestoreRequest,
+): Promise<RestorePlan<SavedTemplate>> {
+  const { description, name, packed } = saved;
+  await store.fetch([name], context);
+  const summary = store.all().find((each) => each.name === name);
+  // Without the current contents, a restore would drop the secrets that their holders still have.
+  const current = summary && (store.mayBeHeld(summary) ? store.latest(name) : store.find(summary))?.template;
+  const whole = openRevision(saved, secrets);
+  const { missing, template } = whole
+    ? { missing: [], template: unpack(whole) }
+    : withSecretsOf(current ?? EMPTY_TEMPLATE, unpack(packed));
+  if (isDeepStrictEqual(current, template) && summary?.description === description) return undefined;
+  const changes = current === undefined ? ["Create it"] : differences(current, template);
+  const note =
+    missing.length === 0 || whole === null ? "" : ` (the backup does not contain ${missing.join(", ")})`;
+  return {
+    change: `${changes.join("; ") || "Change its description"}${note}`,
+    caveat: note || undefined,
+    spec: { name, description, packed: await pack(template) },
   };
-  return { names: saved.map(({ name }) => name), differences: saved.flatMap(compare) };
+}
+
+/** The input of `cluster-templates.apply` that saves these contents. */
+export function asFile({ description, name, packed }: SavedTemplate) {
+  const template = unpack(packed);
+  const source = JSON.stringify({
+    name,
+    description,
+    ...Object.fromEntries(SECTIONS.map((section) => [section, template[section]])),
+    registries: template.registries,
+    manifests: template.manifests.map((each) => ({ name: each.name, file: each.name })),
+  });
+  const files = Object.fromEntries(template.manifests.map((each) => [each.name, each.text]));
+  return { source, files, dryRun: false };
 }
 
 /** Fills in the secrets that the mesh still has, and leaves out the others. */

@@ -32,10 +32,14 @@ async function start() {
   };
 }
 
-describeKind(clusterTemplates, async () => {
-  const specWith = (description: string) => ({ name: "mine", description, revisions: ["a".repeat(64)] });
-  return { mesh: (await start()).mesh, specs: [specWith("one"), specWith("two"), specWith("three")] };
-});
+describeKind(
+  clusterTemplates,
+  async () => {
+    const specWith = (description: string) => ({ name: "mine", description, revisions: ["a".repeat(64)] });
+    return { mesh: (await start()).mesh, specs: [specWith("one"), specWith("two"), specWith("three")] };
+  },
+  { hasContents: true },
+);
 
 it("undoes a change of a cluster template's contents", async () => {
   const { mesh, save, storeAt } = await start();

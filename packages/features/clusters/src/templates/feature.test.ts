@@ -145,7 +145,7 @@ describe("a backup", () => {
   async function backUp() {
     const { mesh, storeOf } = await meshWithTemplate();
     const [part] = mesh.peer("a").features.templates.backupParts;
-    const saved = (await mesh.run(Promise.resolve(part?.save()))) as SavedTemplate[];
+    const saved = (await mesh.run(Promise.resolve(part?.save()))) as { resources: SavedTemplate[] };
     const request = {
       calls: mesh.peer("a").dispatcher,
       context: mesh.caller(),
@@ -159,7 +159,7 @@ describe("a backup", () => {
   }
 
   it("has a template's settings and manifests, but none of its secrets", async () => {
-    const text = JSON.stringify((await backUp()).saved.map(({ packed }) => unpack(packed)));
+    const text = JSON.stringify((await backUp()).saved.resources.map(({ packed }) => unpack(packed)));
     expect(text).toMatch(/max-pods=20.*kind: ConfigMap/);
     expect(text).not.toMatch(/correct-horse|battery-staple/);
   });

@@ -1,15 +1,13 @@
 // Every peer loads the templates' records. The code for their contents follows once the mesh has one, or a user asks for one.
 
 import type { Feature } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { Problem } from "@pi-controller/feature/problems";
-import { withResources } from "@pi-controller/feature/resources";
+import { type BackupOptions, withResources } from "@pi-controller/feature/resources";
 import { serveMethod } from "@pi-controller/mesh";
 import { implement, withDryRun } from "@pi-controller/procedures";
 import { backgroundService } from "@pi-controller/runtime";
 import { parseInput } from "@pi-controller/schema";
-import * as z from "zod";
 import { applyTemplate, deleteTemplate, getTemplate, listTemplates } from "../contract/index.ts";
 import type { ClustersComponents } from "../ports.ts";
 import {
@@ -74,22 +72,24 @@ export function templatesFeature(components: TemplatesComponents): Templates {
   const onOmitted = (template: string, problem: string): void => {
     events.emit("kubernetes.template.omitted", { node: nodes.self, data: { template, problem } });
   };
-  const backupPart: BackupPart<SavedTemplate[]> = {
-    name: "cluster-templates",
-    description: "Cluster templates",
-    schema: z.array(savedTemplateSchema),
+  const backup: BackupOptions<SavedTemplate> = {
     secrets: {
-      neededBy: (saved) => saved.flatMap(({ sealed }) => sealed?.keyDigest ?? []),
-      namesIn: (saved) => saved.flatMap(({ name, sealed }) => (sealed ? `the cluster template ${name}` : [])),
+      neededBy: (saved) => saved.resources.flatMap(({ sealed }) => sealed?.keyDigest ?? []),
+      namesIn: (saved) =>
+        saved.resources.flatMap(({ name, sealed }) => (sealed ? `the cluster template ${name}` : [])),
     },
-    async save() {
+    async list() {
       const loaded = await ifUsed();
-      return loaded && (await import("./backup.ts")).saveTemplates(loaded, onOmitted);
+      return loaded ? (await import("./backup.ts")).saveTemplates(loaded, onOmitted) : [];
     },
-    compare: async (saved, request) =>
-      (await import("./backup.ts")).compareTemplates(await store(), saved, request),
+    planFor: async (saved, { request }) =>
+      (await import("./backup.ts")).planFor(await store(), saved, request),
+    contents: {
+      shape: savedTemplateSchema.shape,
+      put: async (saved, call) => (await api()).apply((await import("./backup.ts")).asFile(saved), call),
+    },
   };
-  return withResources([resources], {
+  return withResources([[resources, backup]], {
     procedures: [
       implement(listTemplates, async () => ({ items: (await api()).list() })),
       implement(getTemplate, async ({ name }, call) => (await api()).get(name, call)),
@@ -97,7 +97,6 @@ export function templatesFeature(components: TemplatesComponents): Templates {
       withDryRun(implement(deleteTemplate, async ({ name }, call) => (await api()).delete(name, call))),
     ],
     services: [secrets, contents, requests],
-    backupParts: [backupPart],
     findProblems: async () => (await ifUsed())?.problems() ?? [],
     store,
   }) as Templates;

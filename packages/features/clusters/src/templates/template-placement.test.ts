@@ -192,14 +192,16 @@ describe("a node that does not hold a template", () => {
     const emit = vi.spyOn(contextOf(outsider).events, "emit");
     for (const name of holders()) mesh.crash(name);
     const [part] = mesh.peer(outsider).features.templates.backupParts;
-    expect(await mesh.run(Promise.resolve(part?.save()))).toEqual([]);
+    expect(await mesh.run(Promise.resolve(part?.save()))).toBeUndefined();
     expect(emit.mock.calls).toMatchObject([["kubernetes.template.omitted", { data: { template: "mine" } }]]);
   });
 
   it("backs up its password in a form that only a holder's sealed key opens", async () => {
     const { holders, mesh, outsider } = await startMesh();
     const partAt = (name = "") => mesh.peer(name).features.templates.backupParts[0];
-    const [saved] = (await mesh.run(Promise.resolve(partAt(outsider)?.save()))) as [SavedTemplate];
+    const {
+      resources: [saved],
+    } = (await mesh.run(Promise.resolve(partAt(outsider)?.save()))) as { resources: [SavedTemplate] };
     expect(openedAt(mesh.node(outsider))).toEqual([]);
     const secrets = openedAt(mesh.node(holders()[0] ?? ""));
     expect(unpack(openRevision(saved, secrets) ?? "").registries.configs.nas?.auth.password).toBe(
@@ -212,7 +214,9 @@ describe("a node that does not hold a template", () => {
   it("backs it up without its password", async () => {
     const { mesh, outsider } = await startMesh();
     const [part] = mesh.peer(outsider).features.templates.backupParts;
-    const saved = (await mesh.run(Promise.resolve(part?.save()))) as SavedTemplate[];
+    const { resources: saved } = (await mesh.run(Promise.resolve(part?.save()))) as {
+      resources: SavedTemplate[];
+    };
     expect(saved.map(({ packed }) => unpack(packed).registries.configs.nas?.auth)).toEqual([
       { username: "ada", password: "(unchanged)" },
     ]);

@@ -41,7 +41,6 @@ export class TemplateRecords {
       checkDeletion: ({ name }) => this.#requireUnused(name),
       restorable: (spec) => this.#restorable(spec),
       conflicts: { note: "The templates' contents are not compared, because they may hold secrets." },
-      backup: false,
       formerly: formerTemplates,
     });
     this.secrets = new Secrets(components, {

@@ -1,12 +1,10 @@
 import { canonicalJson } from "@pi-controller/document";
-import type { BackupPart, Difference, PartComparison } from "@pi-controller/feature/backup";
+import { type BackupPart, type Difference, joinParts, type Section } from "@pi-controller/feature/backup";
 import { procedure } from "@pi-controller/procedures/contract";
 import * as z from "zod";
 import { dataBackupPolicies } from "../contract/backups.ts";
 import { packageVersions } from "../contract/packages.ts";
 import type { DeploymentRequest } from "./model.ts";
-
-type Section = Pick<BackupPart, "compare" | "save" | "schema">;
 
 const savedRequestsSchema = z.array(z.looseObject({ name: z.string() }));
 
@@ -30,34 +28,17 @@ export function jointBackupPart(
 ): BackupPart<Record<string, unknown>> {
   const partOf = ({ kind }: { readonly kind: string }) =>
     standardParts.find(({ name }) => name === kind) as Section;
-  // In the order of a restore: a policy needs its deployment.
-  const sections = Object.entries<Section>({
+  const about = {
+    name: "deployments",
+    description: "Packages and deployments, without their images, objects and secrets",
+    stepTitle: "Restore package or deployment",
+  };
+  // A policy needs its deployment.
+  return joinParts(about, {
     packages: partOf(packageVersions),
     deployments: requestsSection(requests),
     backupPolicies: partOf(dataBackupPolicies),
   });
-  return {
-    name: "deployments",
-    description: "Packages and deployments, without their images, objects and secrets",
-    stepTitle: "Restore package or deployment",
-    schema: z.object(Object.fromEntries(sections.map(([key, { schema }]) => [key, schema.optional()]))),
-    async save() {
-      const all = await Promise.all(
-        sections.map(async ([key, section]) => [key, await section.save()] as const),
-      );
-      const saved = all.filter(([, data]) => data !== undefined);
-      return saved.length === 0 ? undefined : Object.fromEntries(saved);
-    },
-    async compare(saved, request) {
-      const compared: (PartComparison | undefined)[] = [];
-      for (const [key, section] of sections)
-        if (saved[key] !== undefined) compared.push(await section.compare?.(saved[key], request));
-      return {
-        names: compared.flatMap((each) => each?.names ?? []),
-        differences: compared.flatMap((each) => each?.differences ?? []),
-      };
-    },
-  };
 }
 
 /** A restored deployment is planned again, since the nodes may have changed. */

@@ -33,4 +33,4 @@ const images = formerSource("images", recordSchema, ({ exposedPorts, signature, 
   };
 });
 
-export const formerImages: Formerly = { sources: [images] };
+export const formerImages: Formerly = { sources: [images], backup: (resources) => ({ resources }) };

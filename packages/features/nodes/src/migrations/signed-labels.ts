@@ -31,7 +31,7 @@ const signedLabels = formerSource(
 );
 const ownCopy: FormerFile = { name: "signed-labels.json" };
 
-export const formerLabels: Formerly = { sources: [signedLabels] };
+export const formerLabels: Formerly = { sources: [signedLabels], backup: (resources) => ({ resources }) };
 export const formerFiles: readonly FormerFile[] = [ownCopy];
 
 export async function migrate({ openFormer, ownEdits }: ImportContext): Promise<void> {

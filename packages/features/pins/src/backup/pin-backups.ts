@@ -1,18 +1,12 @@
 import type { Documents } from "@pi-controller/document";
-import {
-  type BackupPart,
-  type Difference,
-  describeChanges,
-  type PartComparison,
-  type PartRestoreRequest,
-} from "@pi-controller/feature/backup";
+import { type BackupPart, joinParts } from "@pi-controller/feature/backup";
 import type { Handover } from "@pi-controller/feature/recovery";
 import type { EmergencyStop, Holder } from "@pi-controller/hardware/schemas";
 import type { CallContext } from "@pi-controller/procedures";
 import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
 import * as z from "zod";
 import { stopsIn } from "../collections.ts";
-import { getPinPolicy, listPinQuotas, setPinPolicy, setPinQuota } from "../contract/index.ts";
+import { pinPolicy, pinQuotas } from "../contract/safety.ts";
 import type { PinLimits } from "../limits/pin-limits.ts";
 import type { PinOwnerComponents } from "../owner/components.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
@@ -20,16 +14,12 @@ import type { GpioUseCases } from "../use-cases.ts";
 import {
   lastingReservations,
   type SavedReservation,
-  type SavedSettings,
   type SavedStops,
   savedReservationSchema,
-  savedSettingsSchema,
   savedStopsSchema,
 } from "./saved-pins.ts";
 
 const RESERVE_TIMEOUT_MS = 10_000;
-/** Lists the policy among the namespaces of quotas. It is not a valid namespace, so it cannot clash with one. */
-const POLICY = "(policy)";
 
 export interface PinBackupsComponents extends Pick<PinOwnerComponents, "knowsUser"> {
   readonly useCases: Pick<GpioUseCases, "reserve" | "stop" | "stops">;
@@ -63,7 +53,7 @@ export interface PinBackups {
 export function pinBackups(components: PinBackupsComponents): PinBackups {
   const { network, pinLimits, useCases } = components;
   return {
-    backupParts: [settingsPart(components), reservationsPart(components), stopsPart(components)],
+    backupParts: [reservationsPart(components), stopsPart(components)],
     handovers: async () => [(await import("./reservations-handover.ts")).reservationsHandover(components)],
     async restoreSettings(signed) {
       for (const { log } of [pinLimits.quotaStore, pinLimits.policyStore])
@@ -89,33 +79,14 @@ export function pinBackups(components: PinBackupsComponents): PinBackups {
   };
 }
 
-function settingsPart({ pinLimits }: PinBackupsComponents): BackupPart<SavedSettings> {
-  return {
-    name: "settings",
-    description: "Pin quotas and safety policy",
-    schema: savedSettingsSchema,
-    save: () => pinLimits.verified(),
-    compare: compareSettings,
-  };
-}
-
-async function compareSettings(
-  { policy, quotas }: SavedSettings,
-  { calls, context }: PartRestoreRequest,
-): Promise<PartComparison> {
-  const { items } = await calls.call(listPinQuotas, {}, context);
-  const differences: Difference[] = [];
-  for (const quota of quotas) {
-    const change = describeChanges(items.find(({ namespace }) => namespace === quota.namespace) ?? {}, quota);
-    if (change === undefined) continue;
-    const apply = () => calls.call(setPinQuota, quota, context);
-    differences.push({ name: quota.namespace, change: `Quota: ${change}`, apply });
-  }
-  const change = describeChanges(await calls.call(getPinPolicy, {}, context), policy);
-  if (change !== undefined) {
-    differences.push({ name: POLICY, change, apply: () => calls.call(setPinPolicy, policy, context) });
-  }
-  return { names: [...quotas.map(({ namespace }) => namespace), POLICY], differences };
+/** @param parts those of the stores in `PinLimits` */
+export function settingsPart(parts: readonly BackupPart[]): BackupPart {
+  const partOf = ({ kind }: { readonly kind: string }) =>
+    parts.find(({ name }) => name === kind) as BackupPart;
+  return joinParts(
+    { name: "settings", description: "Pin quotas and safety policy" },
+    { quotas: partOf(pinQuotas), policy: partOf(pinPolicy) },
+  );
 }
 
 function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPart<SavedReservation[]> {

@@ -13,9 +13,6 @@ import { reservationsCollection } from "../collections.ts";
 import { pinPolicy, pinQuotas } from "../contract/safety.ts";
 import { gpioPolicySchema, gpioQuotaSchema } from "../contract/schemas/safety.ts";
 
-export const savedSettingsSchema = z.object({ quotas: z.array(gpioQuotaSchema), policy: gpioPolicySchema });
-export type SavedSettings = z.infer<typeof savedSettingsSchema>;
-
 /** The request that gives a holder their reservation back. */
 export const savedReservationSchema = z.object({
   ...reservationRequestSchema.omit({ waitMs: true, preempt: true }).shape,
@@ -48,7 +45,11 @@ export const savedStopsSchema = z.array(
 );
 export type SavedStops = z.infer<typeof savedStopsSchema>;
 
-const savedPinsSchema = savedSettingsSchema.extend({ reservations: z.array(savedReservationSchema) });
+const savedPinsSchema = z.object({
+  quotas: z.array(gpioQuotaSchema),
+  policy: gpioPolicySchema,
+  reservations: z.array(savedReservationSchema),
+});
 
 /**
  * Validates the pin data of a backup, and signs its quotas and policy for the mesh that is being founded from it.

@@ -90,7 +90,11 @@ describe("an edit that a node cannot verify", () => {
     await mesh.call(setPinQuota, quota);
     await putOld("quota/garden", NEWER, { ...GARDEN, pins: 9, pwm: 2, i2cDevices: 0 });
     expect(limitsAt("b").quotaOf("garden")).toEqual({ ...GARDEN, pins: 1, pwm: 2, i2cDevices: 0 });
-    expect(limitsAt("b").verified().quotas).toEqual([quota]);
+    expect(
+      limitsAt("b")
+        .quotaStore.all()
+        .map(({ spec }) => spec),
+    ).toEqual([quota]);
   });
 
   it("does not remove a quota", async () => {
@@ -129,7 +133,11 @@ it("accepts a quota that 0.4.0 has signed", async () => {
   const signed =
     '{"id":"quota/garden","kind":"gpio setting","value":{"namespace":"garden","pins":3},"version":7}';
   await putOld("quota/garden", 7, { ...GARDEN, pins: 3 }, `ada/${hash("sha256", signed)}`);
-  expect(limitsAt("b").verified().quotas).toEqual([{ ...GARDEN, pins: 3 }]);
+  expect(
+    limitsAt("b")
+      .quotaStore.all()
+      .map(({ spec }) => spec),
+  ).toEqual([{ ...GARDEN, pins: 3 }]);
 });
 
 it("restores the quotas of a founded mesh, except one that a user has set since", async () => {
@@ -148,8 +156,9 @@ it("restores the quotas of a founded mesh, except one that a user has set since"
   await settle();
   expect(
     limitsAt("b")
-      .verified()
-      .quotas.map(({ pins }) => pins),
+      .quotaStore.all()
+      .map(({ spec }) => spec)
+      .map(({ pins }) => pins),
   ).toEqual([5, 1]);
 });
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Feature } from "@pi-controller/feature";
+import { describeChanges } from "@pi-controller/feature/backup";
 import { type ResourceContext, ResourceStore, withResources } from "@pi-controller/feature/resources";
 import { implement } from "@pi-controller/procedures";
 import type { Unsubscribe } from "@pi-controller/runtime";
@@ -30,8 +31,7 @@ export class PinLimits {
 
   /** @param ownCopy the records that this node had accepted before they were resources */
   constructor(context: ResourceContext, ownCopy: () => readonly object[]) {
-    // One backup part has both kinds.
-    const shared = { backup: false, inReview: "restricts", recordKind: "pin-setting" } as const;
+    const shared = { inReview: "restricts", recordKind: "pin-setting" } as const;
     this.#context = context;
     this.quotaStore = new ResourceStore<GpioQuota, GpioQuotaView>(context, pinQuotas, {
       ...shared,
@@ -40,7 +40,10 @@ export class PinLimits {
       show: ({ name }) => this.#views([name])[0],
       describe: ({ namespace, ...limits }) =>
         `Pin quota of ${namespace} (${listFields(limits) || "no limits"})`,
-      formerly: { sources: formerQuotas, ownCopy },
+      backup: {
+        describeChange: (current, saved) => `Quota: ${describeChanges(current, saved) ?? "fewer limits"}`,
+      },
+      formerly: { ...formerQuotas, ownCopy },
     });
     this.policyStore = new ResourceStore<GpioPolicy>(context, pinPolicy, {
       ...shared,
@@ -48,7 +51,14 @@ export class PinLimits {
         !isDeepStrictEqual(stricterPolicy(before, policy), before),
       showSetting: () => this.policy(),
       describe: (policy) => `Pin safety policy (${listFields(policy)})`,
-      formerly: { sources: formerPolicy, ownCopy },
+      backup: {
+        // It is not a valid namespace, so it cannot clash with the name of a quota.
+        labelOf: () => "(policy)",
+        describeChange: describeChanges,
+        planFor: (saved, { standard }) =>
+          isDeepStrictEqual(saved, this.#verifiedPolicy()) ? undefined : standard(saved),
+      },
+      formerly: { ...formerPolicy, ownCopy },
     });
   }
 
@@ -95,11 +105,6 @@ export class PinLimits {
   powerBudget(boardLimit: number | null): number | null {
     const policies = [this.#verifiedPolicy(), ...this.#unverifiedPolicies()];
     return lowerLimit(...policies.map(({ boardMilliwatts }) => boardMilliwatts ?? boardLimit));
-  }
-
-  /** Without unverified restrictions, which must stay out of backups because a restore signs them. */
-  verified(): { quotas: GpioQuota[]; policy: GpioPolicy } {
-    return { quotas: this.quotaStore.all().map(({ spec }) => spec), policy: this.#verifiedPolicy() };
   }
 
   #verifiedPolicy(): GpioPolicy {

@@ -47,7 +47,7 @@ describe("settings from the first release", () => {
   it("remain in effect after an upgrade, and can be changed", async () => {
     await updated();
     expect(machine.settings.stops()).toEqual([stop]);
-    expect(machine.limits.verified().quotas).toEqual([quota]);
+    expect(machine.limits.quotaStore.all().map(({ spec }) => spec)).toEqual([quota]);
     expect(machine.limits.policy()).toEqual(policy);
     expect(await codeOf(machine.reserve({ resource: "GPIO17" }))).toBe("FAILED_PRECONDITION");
     await machine.finish(machine.settings.clearStops(author()));
@@ -55,7 +55,7 @@ describe("settings from the first release", () => {
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("RESOURCE_EXHAUSTED");
     await machine.restart();
     expect(machine.settings.stops()).toEqual([]);
-    expect(machine.limits.verified().quotas).toEqual([quota]);
+    expect(machine.limits.quotaStore.all().map(({ spec }) => spec)).toEqual([quota]);
   });
 
   it("leave the mesh document once they are signed, so that no node imports a cleared stop", async () => {
@@ -79,7 +79,7 @@ describe("settings from the first release", () => {
     await machine.settle();
     for (let start = 0; start < 2; start++) {
       expect(machine.settings.stops()).toEqual([stop]);
-      expect(machine.limits.verified().quotas).toEqual([quota]);
+      expect(machine.limits.quotaStore.all().map(({ spec }) => spec)).toEqual([quota]);
       await machine.restart();
     }
   });
@@ -88,7 +88,7 @@ describe("settings from the first release", () => {
     await machine.finish(legacy().collection(quotasCollection).put("plant", { namespace: "plant", pins: 0 }));
     await machine.settle();
     await machine.restart();
-    expect(machine.limits.verified().quotas).toEqual([]);
+    expect(machine.limits.quotaStore.all().map(({ spec }) => spec)).toEqual([]);
     expect(machine.limits.quotaOf("plant")?.pins).toBe(0);
   });
 });

@@ -5,7 +5,7 @@ import { gpioPolicySchema, gpioQuotaSchema } from "../contract/schemas/safety.ts
 import { type Setting, settingDigest, settingSchema, settingsCollection } from "../settings/setting.ts";
 import { policyCollection, quotasCollection, unsignedSetting } from "./first-release-settings.ts";
 
-export const formerQuotas: Formerly["sources"] = [
+const quotaSources = [
   ...signed((id) => /^quota\/(.+)$/.exec(id)?.[1]),
   formerSource(
     quotasCollection.name,
@@ -17,7 +17,7 @@ export const formerQuotas: Formerly["sources"] = [
   ),
 ];
 
-export const formerPolicy: Formerly["sources"] = [
+const policySources = [
   ...signed((id) => (id === "policy" ? "pin-policy" : undefined)),
   formerSource(
     policyCollection.name,
@@ -28,6 +28,12 @@ export const formerPolicy: Formerly["sources"] = [
     }),
   ),
 ];
+
+export const formerQuotas: Formerly = { sources: quotaSources, backup: (resources) => ({ resources }) };
+export const formerPolicy: Formerly = {
+  sources: policySources,
+  backup: (policy) => ({ resources: [policy] }),
+};
 
 /** @param nameOf returns undefined for a record of another kind */
 function signed(nameOf: (id: string) => string | undefined) {

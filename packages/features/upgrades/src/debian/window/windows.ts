@@ -46,9 +46,9 @@ export function createWindows(
       description: "The weekly window for Debian's updates",
       labelOf: () => "window",
       // A restore would sign a window that a thief may have set.
-      async save() {
+      async list() {
         const window = await trusted(windows);
-        return window && { resources: [window.spec], nodeNames: {} };
+        return window ? [window.spec] : [];
       },
     },
     formerly: formerWindow,

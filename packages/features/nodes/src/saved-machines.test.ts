@@ -2,7 +2,7 @@ import { TestMesh } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { defineManifest } from "@pi-controller/schema";
 import { expect, it } from "vitest";
-import { nodesBackupPart } from "./backup-part.ts";
+import { machinesBackupPart } from "./saved-machines.ts";
 
 const manifest = defineManifest({ name: "example" });
 const SHED = { id: sampleNodeId(9), name: "shed", labels: {}, model: null };
@@ -19,7 +19,7 @@ const PRINTER = {
 it("restores a machine that was added by its address once, and no peer", async () => {
   const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
   await mesh.add("pi");
-  const part = nodesBackupPart(mesh.peer("pi").contextOf(manifest).roster);
+  const part = machinesBackupPart(mesh.peer("pi").contextOf(manifest).roster);
   const restore = async () => part.restore?.(part.schema.parse([SHED, PRINTER]));
   await mesh.run(restore());
   await mesh.run(restore());
@@ -29,7 +29,7 @@ it("restores a machine that was added by its address once, and no peer", async (
 it("restores a machine that was saved without its address", async () => {
   const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });
   await mesh.add("pi");
-  const part = nodesBackupPart(mesh.peer("pi").contextOf(manifest).roster);
+  const part = machinesBackupPart(mesh.peer("pi").contextOf(manifest).roster);
   const saved = { ...PRINTER, address: undefined, macAddress: undefined };
   await mesh.run(Promise.resolve(part.restore?.(part.schema.parse([saved]))));
   expect(await part.save()).toContainEqual(saved);

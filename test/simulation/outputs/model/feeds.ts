@@ -11,7 +11,8 @@ export interface Expectation {
 }
 
 export function awaitedFeed({ nowMs }: NodeState): Feed {
-  return { input: "awaited", lostAtMs: nowMs + FIRST_REPORT_MS };
+  // The checker compares states as JSON, so the order of these fields must not depend on which is set first.
+  return { input: "awaited", lostAtMs: nowMs + FIRST_REPORT_MS, readAtMs: undefined, reading: undefined };
 }
 
 /** Passes on the current value of an input. @returns whether that is new, and fresh */

@@ -68,6 +68,7 @@ function release(output: Output): void {
   Object.assign(output, {
     kept: undefined,
     onSinceMs: undefined,
+    onBy: undefined,
     waitedMs: undefined,
     usedMs: undefined,
     mustGoOff: false,

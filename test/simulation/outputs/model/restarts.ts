@@ -129,7 +129,9 @@ function takeOver(state: NodeState, wasStopped: boolean, either: Either): void {
 }
 
 function lastCommandOf(state: NodeState, output: Output, either: Either): LastCommand | undefined {
-  const { command } = output;
+  const { command, settings } = output;
+  // An output that starts off saves no command, and the questions below would multiply the states for nothing.
+  if (settings.afterRestart === "off") return undefined;
   if (command?.isOn !== true || thermostatOf(state, output) !== undefined) return undefined;
   // The times of a command that was still waiting count from when it was given.
   const { sinceMs = command.givenAtMs } = command;

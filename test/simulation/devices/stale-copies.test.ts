@@ -203,6 +203,55 @@ it("a return lists the room that the stale copy has got meanwhile, until it is g
   expect(await home.problems(1)).toEqual([]);
 });
 
+it("a return that has no new labels keeps the room that the stale copy has got meanwhile", async () => {
+  const home = await homeWithPump();
+  const bringBack = await cutOff(home, 1);
+  await move(home, "pump", 2);
+  await moveBack(home);
+  await home.call(updateDevice, { name: "pump", room: "Cellar" }, { at: 1 });
+  await bringBack();
+  const { room } = await home.call(getDevice, { name: "pump" });
+  expect([room, await home.problems(1)]).toEqual(["Cellar", []]);
+});
+
+describe("discarding a lost return", () => {
+  it.each([
+    ["keeps what was counted elsewhere, and since", {}, 8],
+    ["keeps the count that a user has given the stale copy", { startCount: 100 }, 102],
+  ])("%s", async (_claim, edit, count) => {
+    const home = await Home.start(3);
+    await home.add("water", { ...WATER, gpio: 21 }, 1);
+    const bringBack = await cutOff(home, 1);
+    await home.call(updateDevice, { name: "water", node: nodeIdOf(2), gpio: WATER.gpio });
+    await pulse(home, 2, 3);
+    await home.call(updateDevice, { name: "water", node: nodeIdOf(1), gpio: 20, ...PENDING });
+    await home.call(updateDevice, { name: "water", ...edit, gpio: WATER.gpio }, { at: 1 });
+    await bringBack();
+    await pulse(home, 1, 1);
+    await discardConflict(home);
+    await home.run(GONE_MS);
+    expect((await home.state("water")).values["count"]).toBe(count);
+  });
+
+  it.each([
+    ["keeps the value that was set elsewhere", { initial: 1 }, 28],
+    ["does not bring a value into another range", { max: 26 }, 25],
+  ])("%s", async (_claim, edit, value) => {
+    const home = await Home.start(3);
+    await home.add("limit", { kind: "number", min: 0, max: 30 }, 1);
+    await home.set("limit", 25);
+    const bringBack = await cutOff(home, 1);
+    await move(home, "limit", 2);
+    await home.set("limit", 28);
+    await moveBack(home, "limit");
+    await home.call(updateDevice, { name: "limit", ...edit }, { at: 1 });
+    await bringBack();
+    await discardConflict(home);
+    await home.run(GONE_MS);
+    expect((await home.state("limit")).values).toEqual({ value });
+  });
+});
+
 describe("a return that has lost to an edit of the stale copy", () => {
   async function lostReturn(): Promise<Home> {
     const home = await homeWithPump();

@@ -80,10 +80,11 @@ export function labelsLostBy(change: Change, held: Version | undefined): Partial
   return known.includes(fingerprintOf(held, "labels")) ? undefined : partOf(held.settings, "labels");
 }
 
-/** The device after the change. One that it creates also takes the other part from it. */
+/** The device after the change. One that it creates also takes the other part from it, and so does a return with new labels. */
 export function outcomeOf(change: Change, held: Version | undefined): Version | undefined {
   const wanted = wantedBy(change);
-  if (wanted === undefined || held?.id !== wanted.id || isReturn(change)) return wanted;
+  if (wanted === undefined || held?.id !== wanted.id) return wanted;
+  if (isReturn(change) && fingerprintOf(wanted, "labels") !== change.labelsSeen) return wanted;
   return { id: held.id, settings: withPart(held.settings, change.part, wanted.settings) };
 }
 

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { canonicalJson } from "@pi-controller/document";
 import {
   type Applied,
   type Attempt,
@@ -11,7 +12,7 @@ import { demand, type Requester } from "@pi-controller/procedures";
 import { MeshError, type NodeId, parseJson } from "@pi-controller/schema";
 import * as z from "zod";
 import type { DeviceCatalog } from "../catalog.ts";
-import { operating } from "../contract/index.ts";
+import { type DeviceSettings, isOutput, operating } from "../contract/index.ts";
 import type { LocalDevices } from "../local/local-devices.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
@@ -42,6 +43,8 @@ const resultSchema = z.object({
   move: z.string().optional(),
   /** The digest of the last return whose protection it has taken over, even if it has then refused the rest. */
   inherited: z.string().optional(),
+  /** The digest of the last return that it has refused, but whose total and values it has taken over. */
+  kept: z.string().optional(),
   /** For a deletion or a return: the labels that the device had, if they were edited since its author saw them. */
   lostLabels: z.record(z.string(), z.unknown()).optional(),
 });
@@ -111,7 +114,12 @@ export class Follower {
     if (changes.isHeldBack(change) && !isHandedOver) return undefined;
     try {
       const last = await this.#inheritProtection(change, resultIn(due.applied), noteResult);
-      const result = await this.#bringAbout(change, last);
+      // An old card must not go back to the values of a return that had lost before.
+      const hadLost = receipts.outcomeOf(change) === "lost";
+      const result = await this.#bringAbout(change, last).catch(async (refusal: unknown) => {
+        if (!hadLost) await this.#keepBelongings(change, last, noteResult);
+        throw refusal;
+      });
       receipts.leave(change, "applied");
       return JSON.stringify(result);
     } catch (error) {
@@ -168,6 +176,24 @@ export class Follower {
     return noted;
   }
 
+  /** Likewise, takes the total and values of a refused return, if they mean the same here. That would switch a real output off. */
+  async #keepBelongings(
+    change: NodeChange,
+    last: Result | undefined,
+    noteResult: Attempt<Change>["noteResult"],
+  ): Promise<void> {
+    const kept = digestOfMove(change);
+    const staysElsewhere = change.departures?.some(({ waits }) => waits) === true;
+    if (!isReturn(change) || staysElsewhere || [last?.kept, last?.move].includes(kept)) return;
+    const devices = await this.#components.local();
+    const held = devices.listed().find(({ id }) => id === change.id);
+    if (held === undefined || (isOutput(held.settings.kind) && held.settings.virtual !== true)) return;
+    if (canonicalJson(held.channels) !== canonicalJson(change.plan?.channels ?? [])) return;
+    await devices.editor.rejoin(held.name, carriedBy(change, held.settings, await this.#signerOf(change)));
+    const unchanged = fingerprintOf(held, "wiring");
+    await noteResult(JSON.stringify({ before: unchanged, after: unchanged, ...last, kept }));
+  }
+
   /** @param last the result of the change that this node has applied before */
   async #bringAbout(share: NodeChange, last: Result | undefined): Promise<Result> {
     const { id, name, part } = share;
@@ -195,8 +221,8 @@ export class Follower {
     held: DeviceRecord | undefined,
     last: Result | undefined,
   ): Promise<Requester> {
-    const { evidence, receipts } = this.#components;
-    const { move, part, text, wanted } = change;
+    const { receipts } = this.#components;
+    const { move, part, text } = change;
     const hasSettings = part !== "name" && text !== null;
     if (
       (hasSettings && wantedBy(change) === undefined) ||
@@ -211,9 +237,13 @@ export class Follower {
       throw new MeshError("FAILED_PRECONDITION", OVERTAKEN);
     }
     if (held !== undefined && change.waits === true) this.#checkTrip(change, held);
-    const requester = await evidence.verifyIntent(wanted.edit.signature, wanted.edit.digest, {
-      isLasting: true,
-    });
+    return this.#signerOf(change);
+  }
+
+  /** @throws MeshError PERMISSION_DENIED if the signer may not make the change */
+  async #signerOf(change: NodeChange): Promise<Requester> {
+    const { digest, signature } = change.wanted.edit;
+    const requester = await this.#components.evidence.verifyIntent(signature, digest, { isLasting: true });
     demand(requester, rightToMake(change));
     return requester;
   }
@@ -255,13 +285,8 @@ export class Follower {
     if (wanted === undefined) return;
     // A thermostat switches its output on, so the blocks that were saved with it come first.
     if (wanted.settings.kind === "thermostat") await rules?.catchUp();
-    const { belongings = {}, formerSettings, from } = moveOf(change) ?? {};
-    const { arrival, original, values } =
-      formerSettings?.startCount === wanted.settings.startCount ? belongings : withoutTotal(belongings);
-    const carried = {
-      arrival: { ...arrival, id: wanted.id },
-      values: requester.refusal(operating(change.name)) === undefined ? values : undefined,
-    };
+    const { belongings: { original } = {}, formerSettings, from } = moveOf(change) ?? {};
+    const carried = carriedBy(change, wanted.settings, requester);
     if (isKept) {
       if (name !== change.name) demand(requester, { verb: "update", resource: "devices", name });
       await editor.update({ ...wanted.settings, name, replace: true }, { by, requester });
@@ -275,6 +300,21 @@ export class Follower {
     if (from !== undefined && wanted.settings.source === "api")
       await this.#components.inheritReportUrl(wanted.id, from);
   }
+}
+
+/** @param settings the device's on this node. A counter that a user has set since keeps that count */
+function carriedBy(
+  change: Change,
+  settings: DeviceSettings,
+  signer: Requester,
+): Parameters<Editor["rejoin"]>[1] {
+  const { belongings = {}, formerSettings } = moveOf(change) ?? {};
+  const { arrival, values } =
+    formerSettings?.startCount === settings.startCount ? belongings : withoutTotal(belongings);
+  return {
+    arrival: { ...arrival, id: change.id },
+    values: signer.refusal(operating(change.name)) === undefined ? values : undefined,
+  };
 }
 
 function digestOfMove({ move }: Change): string | undefined {

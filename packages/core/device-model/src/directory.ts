@@ -62,8 +62,8 @@ export interface DeviceDirectory {
   nameOf(this: void, id: string): string;
   /** Why no thermostat may begin to heat with this output, if its pin would switch it on while its Pi is shut down. */
   heatingRefusalOf(output: string): Promise<string | undefined>;
-  /** Calls back when a device anywhere may have been added, changed or deleted. */
-  observe(listener: () => void): Unsubscribe;
+  /** Calls back with the devices, on any node, that may have been added, changed or deleted. */
+  observe(listener: (changed: ReadonlySet<string>) => void): Unsubscribe;
 
   /** The last state that this node knows of. A device of another node is only kept current while it is watched. */
   stateOf(name: string): DeviceState;

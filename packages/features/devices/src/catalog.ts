@@ -45,7 +45,7 @@ export interface CatalogComponents
 /** The devices of all nodes. It follows the documents only while somebody observes it. */
 export class DeviceCatalog {
   readonly #components: CatalogComponents;
-  readonly #changed: Emitter<void>;
+  readonly #changed: Emitter<ReadonlySet<string>>;
   readonly #sources = new Subscriptions();
   readonly #nodeSources = new Map<NodeId, Unsubscribe>();
   /** Records are immutable, so an unchanged device keeps its entry, and entries can be compared by identity. */
@@ -107,7 +107,8 @@ export class DeviceCatalog {
     return (published.get(record.name) ?? published.all().find(({ id }) => id === record.id))?.protection;
   }
 
-  observe(listener: () => void): Unsubscribe {
+  /** See `DeviceDirectory.observe`. */
+  observe(listener: (changed: ReadonlySet<string>) => void): Unsubscribe {
     if (this.#observers++ === 0) this.#follow();
     const subscriptions = new Subscriptions();
     subscriptions.add(this.#changed.on(listener), () => {
@@ -124,8 +125,11 @@ export class DeviceCatalog {
     this.#cached = this.#read();
     const nodesBefore = this.#cachedNodes;
     this.#cachedNodes = nodesBefore && this.#readNodes();
-    const haveNodesChanged = namingOf(nodesBefore) !== namingOf(this.#cachedNodes);
-    if (haveNodesChanged || !isSame(before, this.#cached)) this.#changed.emit();
+    const changed = new Set([
+      ...differences(before, this.#cached, haveSameEntries),
+      ...differences(nodesBefore, this.#cachedNodes, (one, other) => one.node === other.node),
+    ]);
+    if (changed.size > 0) this.#changed.emit(changed);
   }
 
   #documentOf(node: NodeId): ReturnType<DevicesContext["documents"]["node"]> {
@@ -241,15 +245,24 @@ export class DeviceCatalog {
   }
 }
 
-function namingOf(nodeDevices: ReadonlyMap<string, DeviceInfo> | undefined): string {
-  return Array.from(nodeDevices?.values() ?? [], ({ name, node }) => `${name} ${node}`).join();
-}
-
 function compare(one: string, other: string): number {
   return one < other ? -1 : Number(one > other);
 }
 
-function isSame(one: Index, other: Index): boolean {
-  const [before, after] = [[...one.values()].flat(), [...other.values()].flat()];
-  return before.length === after.length && before.every((entry, index) => entry === after[index]);
+/** The names that only one map has, or whose values differ. */
+function differences<Value>(
+  before: ReadonlyMap<string, Value> | undefined,
+  after: ReadonlyMap<string, Value> | undefined,
+  isSame: (one: Value, other: Value) => boolean,
+): string[] {
+  const names = [...(before?.keys() ?? [])].filter((name) => !after?.has(name));
+  for (const [name, value] of after ?? []) {
+    const earlier = before?.get(name);
+    if (earlier === undefined || !isSame(earlier, value)) names.push(name);
+  }
+  return names;
+}
+
+function haveSameEntries(one: Namesakes, other: Namesakes): boolean {
+  return one.length === other.length && one.every((entry, index) => entry === other[index]);
 }

@@ -105,7 +105,7 @@ export class MeshDirectory implements DeviceDirectory {
     );
   }
 
-  observe(listener: () => void): Unsubscribe {
+  observe(listener: (changed: ReadonlySet<string>) => void): Unsubscribe {
     return this.#components.catalog.observe(listener);
   }
 

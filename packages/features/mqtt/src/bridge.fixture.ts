@@ -101,7 +101,7 @@ export class BridgeFixture {
   knowsOthers = true;
   isCaughtUp = true;
   readonly #states = new Map<string, DeviceState>();
-  readonly #observers = new Set<() => void>();
+  readonly #observers = new Set<(changed: ReadonlySet<string>) => void>();
   readonly #watchers = new Set<StateListener>();
 
   constructor(...devices: readonly DeviceInfo[]) {
@@ -118,7 +118,8 @@ export class BridgeFixture {
 
   /** Tells the bridges that devices, members or rights have changed. */
   async changed(): Promise<void> {
-    for (const observer of this.#observers) observer();
+    const names = new Set(this.devices.map(({ name }) => name));
+    for (const observer of this.#observers) observer(names);
     await this.clock.advance(500);
   }
 

@@ -23,7 +23,7 @@ const MIDNIGHT_MS = Math.floor(START_MS / DAY_MS) * DAY_MS;
 
 /** The shed has `meter`, which has counted 1 in each hour of the last two days. Another node has copied those days. */
 async function startHouse() {
-  const listeners = new Set<() => void>();
+  const listeners = new Set<(changed: ReadonlySet<string>) => void>();
   let meter: DeviceInfo[] = [];
   let places: FormerPlace[] = [];
   const mesh = new TestMesh({
@@ -54,7 +54,7 @@ async function startHouse() {
     meter = name
       ? [{ name: "meter", kind: "counter", node: mesh.node(name).id, channels: [COUNT] } as never]
       : [];
-    for (const listener of listeners) listener();
+    for (const listener of listeners) listener(new Set(["meter"]));
   };
   const replicaFiles = () =>
     NODES.map((name) => join(mesh.node(name).directory, "history-replicas.json")).filter(

@@ -9,11 +9,11 @@ const tank: DeviceInfo = { ...pump, name: "tank", kind: "sensor", channels: [LEV
 it("records local devices from creation to deletion, and sensors only while they report", async () => {
   const node = await new TestNode().start();
   let list = [tank, { ...pump, name: "remote", node: "there" }];
-  let changed = () => {};
+  let changed = (_names: ReadonlySet<string>) => {};
   let report: StateListener = () => {};
   const stateOf = (name: string): DeviceState =>
     name === "tank" ? { status: "unknown", values: {} } : { status: "ok", values: { on: 1 } };
-  const observe = (listener: () => void) => {
+  const observe = (listener: typeof changed) => {
     changed = listener;
     return () => {};
   };
@@ -25,10 +25,10 @@ it("records local devices from creation to deletion, and sensors only while they
   report("tank", { status: "ok", values: { level: 5 } });
   await node.pass(1);
   list = [...list, pump];
-  changed();
+  changed(new Set(["pump"]));
   await node.pass(3);
   list = [tank];
-  changed();
+  changed(new Set(["pump"]));
   await node.pass(1);
   expect(await node.values("tank")).toEqual([5, 5, null, null, null]);
   expect(await node.values("pump")).toEqual([null, 1, 1, 1, null]);

@@ -4,6 +4,7 @@ import { LazyModule } from "@pi-controller/device-model/lazy-module";
 import { deviceProblems, movedOutput } from "../check-rule.ts";
 import {
   conditionOf,
+  devicesOf,
   type Explanation,
   isOff,
   type OutcomeType,
@@ -56,6 +57,7 @@ interface Suspension {
 /** One stored rule. It runs while it is enabled, not suspended, within its author's rights, and its devices are what they were. */
 export class LocalRule {
   readonly record: StoredRule;
+  readonly devices: readonly string[];
   readonly #components: LocalRuleComponents;
   /** The part of the rule that this node runs. */
   readonly #share: RuleSpec;
@@ -77,6 +79,7 @@ export class LocalRule {
     this.#components = components;
     this.record = record;
     this.#share = shareOf(record.spec, components.nodes.self);
+    this.devices = devicesOf(this.#share);
     this.#snapshots = new SnapshotKeeper(
       { ...components, running: () => this.#running },
       record,

@@ -204,3 +204,10 @@ it.each([20, 20.5])("suspends a thermostat for 20 °C whose sensor now measures 
     problem: expect.stringContaining("out of range"),
   });
 });
+
+it("does not check a rule's outputs again when a device is added that the rule does not use", async () => {
+  const home = await homeWith(lighting);
+  const get = vi.spyOn(home.devices, "get");
+  home.addMotionSensor("hall");
+  expect(get).not.toHaveBeenCalledWith("lamp");
+});

@@ -125,8 +125,9 @@ export class LocalRules implements Service {
       observePlace(() => this.#times.check()),
       this.#records.observe(() => this.#listing.trigger()),
       // Before the rules' own observers, so that none acts on a device that has changed its meaning.
-      devices.observe(() => {
-        for (const rule of this.#inOrder()) rule.onDevicesChanged();
+      devices.observe((changed) => {
+        for (const rule of this.#inOrder())
+          if (rule.devices.some((name) => changed.has(name))) rule.onDevicesChanged();
         this.#faultTimer.set(REPORT_FAULTS_AFTER_MS);
       }),
       trust.observe(() => {

@@ -83,7 +83,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   jobError: MeshError | undefined;
   readonly #otherFiles = new Map<string, MemoryDisk>();
   readonly #raised = new Set<string>();
-  readonly #definitions = new Emitter<void>(rethrow);
+  readonly #definitions = new Emitter<ReadonlySet<string>>(rethrow);
   readonly #outageNews = new Emitter<void>(rethrow);
   #cause: "crash" | "old-card" = "crash";
   readonly #states = new Map<string, DeviceState>();
@@ -214,7 +214,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
 
   addDevice(info: DeviceInfo): void {
     this.infos.push(info);
-    this.#definitions.emit();
+    this.#definitions.emit(new Set([info.name]));
   }
 
   addMotionSensor(name: string): void {
@@ -228,10 +228,10 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
       this.infos.findIndex((info) => info.name === name),
       1,
     );
-    this.#definitions.emit();
+    this.#definitions.emit(new Set([name]));
     return () => {
       this.infos.push(...deleted);
-      this.#definitions.emit();
+      this.#definitions.emit(new Set([name]));
     };
   }
 

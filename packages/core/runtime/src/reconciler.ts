@@ -55,6 +55,10 @@ export class Reconciler {
     return this.#isStopped;
   }
 
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
   /** Starts a pass now, or after `debounceMs`. Triggers that arrive during a pass share the next one. */
   trigger(): void {
     const { debounceMs } = this.#options;

@@ -162,7 +162,7 @@ export class RuleChanges implements Service {
   #observeDevices(): void {
     if (this.#isObservingDevices) return;
     this.#isObservingDevices = true;
-    this.#subscriptions.add(this.#components.devices.observe(() => this.onNodes.retry()));
+    this.#subscriptions.add(this.#components.devices.observe(() => this.onNodes.retryUnfinished()));
   }
 
   #stateOf(name: string, running: readonly PlacedRule[], nodes?: readonly NodeId[]): RuleState {

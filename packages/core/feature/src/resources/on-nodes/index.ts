@@ -116,9 +116,14 @@ export class OnNodes<Spec extends object> implements Service {
     return this.#reconciler.catchUp();
   }
 
-  /** Call it when the cause of a failure may have gone, or when `nodesOf` may have changed. */
+  /** Looks at every resource again. Call it when `nodesOf` may have changed. */
   retry(): void {
     this.#reconciler.trigger();
+  }
+
+  /** Call it when the cause of a failure may have gone. It costs nothing while all edits are applied. */
+  retryUnfinished(): void {
+    this.#reconciler.retryUnfinished();
   }
 
   /** One for each resource that waits for a node, or has failed on one. */

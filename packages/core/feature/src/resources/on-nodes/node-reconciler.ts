@@ -61,6 +61,11 @@ export class NodeReconciler<Spec extends object> {
     if (this.#isStarted) this.#passes.trigger();
   }
 
+  /** A running pass counts too, because an edit may be about to fail for a cause that has just gone. */
+  retryUnfinished(): void {
+    if (this.#unfinished.size > 0 || this.#passes.isRunning) this.trigger();
+  }
+
   /** Never rejects. */
   catchUp(): Promise<void> {
     this.trigger();

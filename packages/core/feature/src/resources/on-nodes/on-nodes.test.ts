@@ -47,12 +47,16 @@ async function start({ appliesOnce = true } = {}) {
   const shown = new Map<string, string>();
   const applications: string[] = [];
   const broken = new Set<string>();
+  /** Each runs once, after a node has found its display broken. */
+  const beforeFailure: (() => void)[] = [];
   const mesh = new TestMesh({
     manifests: [manifest],
     features: ({ state, ...context }) => {
       const self = nameOf(context.nodes.self);
       const requireWorking = (): void => {
-        if (broken.has(self)) throw new MeshError("FAILED_PRECONDITION", "Its display is broken");
+        if (!broken.has(self)) return;
+        beforeFailure.shift()?.();
+        throw new MeshError("FAILED_PRECONDITION", "Its display is broken");
       };
       const store = new ResourceStore(context, signs);
       const onNodes = new OnNodes<Sign>(store, {
@@ -70,7 +74,7 @@ async function start({ appliesOnce = true } = {}) {
         ...(appliesOnce && { applied: state.open("applied", stateMap(appliedSchema)) }),
       });
       const procedures = [...onNodes.procedures, implement(checkAtNode, requireWorking)];
-      return { signs: withResources([store], { onNodes, procedures, services: [onNodes] }) };
+      return { signs: withResources([store], { onNodes, store, procedures, services: [onNodes] }) };
     },
   });
   await mesh.add(...["a", "b", "c"].map((name) => ({ name, id: idOf(name) })));
@@ -85,7 +89,17 @@ async function start({ appliesOnce = true } = {}) {
     const spec = text === undefined ? undefined : { name: "door", text, on };
     return mesh.run(deliver(at(from).delivery("door", spec, call, { mayWaitFor: () => mayWait })));
   };
-  return { applications, at, broken, mesh, save, settle, shown: () => Object.fromEntries(shown), own: shown };
+  return {
+    applications,
+    at,
+    beforeFailure,
+    broken,
+    mesh,
+    save,
+    settle,
+    shown: () => Object.fromEntries(shown),
+    own: shown,
+  };
 }
 
 describe("a save", () => {
@@ -173,9 +187,36 @@ describe("a node", () => {
       ],
     ]);
     broken.clear();
-    at("b").retry();
+    at("b").retryUnfinished();
     await settle();
     expect([shown(), at("c").problems()]).toEqual([{ "b/door": "closed" }, []]);
+  });
+
+  it("tries an edit again whose cause of failure has gone during the attempt", async () => {
+    const { at, beforeFailure, broken, mesh, save, settle, shown } = await start();
+    await save("open");
+    await settle();
+    broken.add("b");
+    beforeFailure.push(() => {
+      broken.clear();
+      at("b").retryUnfinished();
+    });
+    const { store } = mesh.peer("a").features.signs;
+    await mesh.run(
+      store.put("door", { name: "door", text: "closed", on: ["b"] }, mesh.caller({ at: "a" }), {}),
+    );
+    await settle();
+    expect(shown()).toEqual({ "b/door": "closed" });
+  });
+
+  it("looks at no resource for a retry while all edits are applied", async () => {
+    const { at, mesh, save, settle } = await start();
+    await save("open");
+    await settle();
+    const ids = vi.spyOn(mesh.peer("b").features.signs.store.log, "ids");
+    at("b").retryUnfinished();
+    await settle();
+    expect(ids).not.toHaveBeenCalled();
   });
 
   it.each([

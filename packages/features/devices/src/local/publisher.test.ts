@@ -1,6 +1,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { devicesCollection } from "../records.ts";
 import { DeviceMesh } from "../testing/device-mesh.ts";
+import { sealsCollection } from "./sealed-copy.ts";
 
 const VIRTUAL = { kind: "switch", virtual: true } as const;
 
@@ -11,6 +12,24 @@ it("adding a device does not validate the node's other devices again", async () 
   await home.add("holiday", VIRTUAL);
   const names = validate.mock.calls.map(([record]) => (record as { readonly name: string }).name);
   expect(new Set(names)).toEqual(new Set(["holiday"]));
+});
+
+it("does not compare its published devices again after it has published an edit", async () => {
+  const home = await DeviceMesh.start({ away: VIRTUAL, guests: VIRTUAL });
+  const parseSeal = vi.spyOn(sealsCollection.schema, "safeParse");
+  onTestFinished(() => parseSeal.mockRestore());
+  await home.update("away", { room: "Hall" });
+  // Writing the seal parses it once. A comparison that finds nothing wrong would end by reading it.
+  expect(parseSeal).toHaveBeenCalledOnce();
+});
+
+it("publishes a device again that another member has deleted from its document", async () => {
+  const home = await DeviceMesh.start({ away: VIRTUAL, guests: VIRTUAL });
+  const copies = home.mesh.node("a").documents.own.collection(devicesCollection);
+  const genuine = copies.all();
+  await copies.delete("away");
+  await home.run();
+  expect(copies.all()).toEqual(genuine);
 });
 
 it("undoes a change of a published device that it has already found to be right", async () => {

@@ -50,7 +50,12 @@ export class Publisher {
   start(): void {
     const { mesh, own } = this.#components.documents;
     this.#subscriptions.add(
-      own.collection(devicesCollection).observe(() => this.#publishing.trigger()),
+      own.collection(devicesCollection).observe((changes) => {
+        // Most changes are this publisher's own.
+        const wanted = this.#wanted();
+        if (!changes.every(({ id, value }) => this.#isCopy(value, wanted.get(id))))
+          this.#publishing.trigger();
+      }),
       mesh.collection(deletionsCollection).observe(() => this.#deleting.trigger()),
     );
     this.#publishing.trigger();
@@ -70,7 +75,7 @@ export class Publisher {
   }
 
   async #publish(): Promise<void> {
-    const { documents, records } = this.#components;
+    const { documents, protectionOf, records } = this.#components;
     const copies = documents.own.collection(devicesCollection);
     const isComplete = records().every((record) => this.#isCopy(copies.get(record.name), record));
     const isRight = isComplete && this.#surplus(copies.all()).length === 0;
@@ -78,33 +83,33 @@ export class Publisher {
     await documents.own.transact((transaction) => {
       for (const { name } of this.#surplus(transaction.all(devicesCollection)))
         transaction.delete(devicesCollection, name);
-      for (const record of records()) {
-        if (!this.#isCopy(transaction.get(devicesCollection, record.name), record))
-          transaction.put(
-            devicesCollection,
-            record.name,
-            withProtection(record, this.#components.protectionOf(record)),
-          );
-      }
-      const sealed = sealOf(this.#components, {
-        all: () => transaction.all(devicesCollection),
-        get: (name) => transaction.get(devicesCollection, name),
+      const published = [...this.#wanted().values()].flatMap((record) => {
+        const copy = transaction.get(devicesCollection, record.name);
+        if (this.#isCopy(copy, record)) return copy ?? [];
+        transaction.put(devicesCollection, record.name, withProtection(record, protectionOf(record)));
+        return transaction.get(devicesCollection, record.name) ?? [];
       });
+      const sealed = sealOf(this.#components, published);
       if (sealed !== undefined) transaction.put(sealsCollection, SEAL_KEY, { sealed });
       else if (transaction.get(sealsCollection, SEAL_KEY)) transaction.delete(sealsCollection, SEAL_KEY);
     });
   }
 
+  /** By name. */
+  #wanted(): Map<string, DeviceRecord> {
+    return new Map(this.#components.records().map((record) => [record.name, record]));
+  }
+
   #surplus(copies: readonly StoredDevice[]): StoredDevice[] {
-    const { areRulesStarted, records } = this.#components;
-    const names = new Set(records().map(({ name }) => name));
+    const { areRulesStarted } = this.#components;
+    const wanted = this.#wanted();
     return copies.filter(
-      ({ definedByRule, name }) => !names.has(name) && (definedByRule === undefined || areRulesStarted()),
+      ({ definedByRule, name }) => !wanted.has(name) && (definedByRule === undefined || areRulesStarted()),
     );
   }
 
-  #isCopy(copy: StoredDevice | undefined, record: DeviceRecord): boolean {
-    if (copy === undefined) return false;
+  #isCopy(copy: StoredDevice | undefined, record: DeviceRecord | undefined): boolean {
+    if (copy === undefined || record === undefined) return false;
     const protection = this.#components.protectionOf(record);
     const source = this.#sources.get(copy);
     if (source?.record === record && source.protection === protection) return true;

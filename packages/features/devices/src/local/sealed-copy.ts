@@ -33,8 +33,8 @@ const SCOPE: Scope = { collection: devicesCollection, label: "stored devices" };
 const digests = new WeakMap<StoredDevice, string>();
 
 /** @returns undefined if none of the records is from the node's file */
-export function sealOf({ vault }: Components, copies: Copies): string | undefined {
-  const stored = fromFile(copies);
+export function sealOf({ vault }: Components, copies: readonly StoredDevice[]): string | undefined {
+  const stored = copies.filter(isFromFile);
   return stored.length === 0 ? undefined : vault.seal(digestOf(stored, SCOPE));
 }
 
@@ -55,8 +55,12 @@ export function sealedCopies({ documents, vault }: Components, scope = SCOPE): S
 function fromFile(copies: Copies): StoredDevice[] {
   return [...new Set(copies.all().map(({ name }) => name))].flatMap((name) => {
     const copy = copies.get(name);
-    return copy?.name === name && copy.definedByRule === undefined ? [copy] : [];
+    return copy?.name === name && isFromFile(copy) ? [copy] : [];
   });
+}
+
+function isFromFile({ definedByRule }: StoredDevice): boolean {
+  return definedByRule === undefined;
 }
 
 function digestOf(copies: readonly StoredDevice[], { label }: Scope): string {

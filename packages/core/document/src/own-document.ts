@@ -35,7 +35,7 @@ export function wantsReplacement(size: DocumentSize, options: ReplacementOptions
   return overhead > Math.max(options.overheadBytes, options.overheadFraction * size.freshBytes);
 }
 
-/** The size is checked after this many writes, or after a fraction of the record count if that is larger. */
+/** The size is checked after this many writes, or after a fraction of the last check's record count if that is larger. */
 const MIN_WRITES_TO_CHECK = 32;
 const RECORDS_A_CHECK = 4;
 /** A small document is checked sooner, before a write that can carry the next generation without a sync of its own. */
@@ -80,6 +80,7 @@ export class OwnDocument {
   /** Whether this run began the current generation. */
   #isWritable = false;
   #writesSinceCheck = 0;
+  #recordsAtCheck = 0;
 
   constructor(components: OwnDocumentComponents, options: ReplacementOptions) {
     this.#components = components;
@@ -228,9 +229,10 @@ export class OwnDocument {
 
   /** Measures the document, unless too few of its records have been written. @returns whether to replace it */
   #checkSize({ replica: { document }, client }: NodeReplica): boolean {
+    if (this.#writesSinceCheck < this.#recordsAtCheck / RECORDS_A_CHECK) return false;
     const writes = writesOf(document);
-    if (this.#writesSinceCheck < writes.length / RECORDS_A_CHECK) return false;
     this.#writesSinceCheck = 0;
+    this.#recordsAtCheck = writes.length;
     const encodedBytes = document.encode().length;
     const freshBytes = encodeWrites(new SharedDocument(), client, writes).length;
     return wantsReplacement({ encodedBytes, freshBytes }, this.#options);

@@ -17,6 +17,8 @@ export const gossipOptions: Partial<GossipsubOpts> = {
   fastMsgIdFn: ({ from, seqno }) => `${textOf(seqno)} ${textOf(from)}`,
   // Messages are forwarded by `libp2pGossip`, which leaves out the peers that have sent a copy.
   asyncValidation: true,
+  // Telling every neighbour not to forward a small message costs as much as the copies that it saves.
+  idontwantMinDataSize: 16 * 1024,
   // Missed messages are advertised at each heartbeat, so this bounds their delay.
   heartbeatInterval: 700,
   // The author sends to all its connections, so fewer peers need to forward. Each copy costs a small machine

@@ -1,7 +1,7 @@
 // Features: apps, backups
 // Restores with the real restic, from a repository in a local folder.
 import { execFile } from "node:child_process";
-import { readdirSync, rmSync, statSync, truncateSync } from "node:fs";
+import { readdirSync, readlinkSync, rmSync, statSync, symlinkSync, truncateSync } from "node:fs";
 import { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { systemClock, systemRandom, ulidFactory } from "@pi-controller/runtime";
@@ -88,6 +88,24 @@ describe.skipIf(skipWithout(capabilities.restic))("a snapshot of an app", () => 
     });
     await restoreFile(data, restic, { snapshot, path: "project/album/*, é" });
     expect(readdirSync(data.pathOf("project/album"))).toEqual(["*, é"]);
+  });
+
+  it("gives back links whose targets are not UTF-8, with the whole app and with one folder", async () => {
+    const [data, label] = [folderData({ "volumes/db/album/photo": "1" }), newLabel()];
+    const link = Buffer.from(data.pathOf("volumes/db/album/caf\xe9"), "latin1");
+    const pointTo = (target: string): void => {
+      rmSync(link, { force: true });
+      symlinkSync(Buffer.from(target, "latin1"), link);
+    };
+    pointTo("../th\xe9\xa0");
+    const { restic, snapshot } = await backedUp(data);
+    pointTo("../th\xe8\xa0");
+    await restoreFile(data, restic, { snapshot, path: "volumes/db/album" });
+    expect(readlinkSync(link, "latin1")).toBe("../th\xe9\xa0");
+    pointTo("elsewhere");
+    await restore(data, restic, undefined, label);
+    await activate(data, { kept: label.id, setAside: newLabel() });
+    expect(readlinkSync(link, "latin1")).toBe("../th\xe9\xa0");
   });
 
   it("takes no more room for a sparse file than a restore asks for", async () => {

@@ -48,7 +48,7 @@ async function planMoves(from: Buffer, to: Buffer, moves: Move[]): Promise<void>
   }
   const isAlike = restored.mode === current.mode && restored.size === current.size;
   const contentOf = async (path: Buffer): Promise<string> =>
-    restored.isFile() ? hashOf(path) : restored.isSymbolicLink() ? readlink(path) : "";
+    restored.isFile() ? hashOf(path) : restored.isSymbolicLink() ? readlink(path, "latin1") : "";
   if (!isAlike || (await contentOf(from)) !== (await contentOf(to))) moves.push({ from, to, isTaken: true });
 }
 

@@ -4,10 +4,11 @@ import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { type AppData, escapeGlob, isPartName, isRelativePath, type Part } from "./app-data.ts";
 import type { FolderSize } from "./folder-sizes.ts";
+import { MAX_RAW_LINKS_LENGTH, mendRawLinks, type RawLink, rawLinkSchema } from "./raw-links.ts";
 import { canRestoreHoles, listSnapshots, type Restic } from "./restic.ts";
 import { type Backup, backupsAmong } from "./snapshot-tags.ts";
 
-const MAX_DESCRIPTION_LENGTH = 512 * 1_024;
+const MAX_DESCRIPTION_LENGTH = 512 * 1_024 + MAX_RAW_LINKS_LENGTH;
 
 /** What a backup contains besides the data. The peer verifies both. */
 export interface SavedApp {
@@ -21,6 +22,7 @@ export interface OpenBackup extends SavedApp {
   readonly parts: readonly Part[];
   /** The names of the other mounts. A restore does not empty them, even if they are backed up by now. */
   readonly untouched: readonly string[];
+  readonly rawLinks: readonly RawLink[];
 }
 
 /** A line of `restic ls --json`. */
@@ -37,6 +39,7 @@ const descriptionSchema = z.object({
   record: z.unknown(),
   bundle: z.unknown(),
   untouched: z.array(z.string()).default([]),
+  rawLinks: z.array(rawLinkSchema).default([]),
   parts: z.array(
     z.object({
       name: z.string().refine(isPartName),
@@ -121,7 +124,16 @@ export async function restoredSize(restic: Restic): Promise<"bytes" | "fullBytes
 /** Restores and verifies a part, or one path in it, below an empty folder. @returns the part's path there */
 export async function extractPart(
   restic: Restic,
-  { id, part, path = part.path }: { readonly id: string; readonly part: Part; readonly path?: string },
+  {
+    id,
+    part,
+    path = part.path,
+    rawLinks = [],
+  }: Partial<Pick<OpenBackup, "rawLinks">> & {
+    readonly id: string;
+    readonly part: Part;
+    readonly path?: string;
+  },
   target: string,
 ): Promise<string> {
   const sparse = (await canRestoreHoles(restic)) ? ["--sparse"] : [];
@@ -139,5 +151,6 @@ export async function extractPart(
     ...sparse,
     ...patterns.map((each) => `--include=${each}`),
   ]);
+  await mendRawLinks(target, rawLinks);
   return target + part.path;
 }

@@ -92,7 +92,7 @@ export async function sendFile(
 /** Restores a file or folder in place. The app runs during the download. @throws MeshError NOT_FOUND, RESOURCE_EXHAUSTED, FAILED_PRECONDITION */
 export function restoreFile(data: AppData, restic: Restic, { path, snapshot }: FileRequest): Promise<void> {
   return withScratch(data, async () => {
-    const { backup, parts } = await openBackup(data, restic, snapshot);
+    const { backup, parts, rawLinks } = await openBackup(data, restic, snapshot);
     const inner = parts.filter(({ name }) => name.startsWith(`${path}/`)).map(({ name }) => name);
     const current = await data.parts("backup");
     const folders: { from: string; to: string }[] = [];
@@ -107,7 +107,11 @@ export function restoreFile(data: AppData, restic: Restic, { path, snapshot }: F
           `The app no longer has or backs up ${name}. Download the files, or restore the whole app`,
         );
       await requireRoomFor(data, [{ name, bytes: size[await restoredSize(restic)] }]);
-      const from = await extractPart(restic, { id: backup.id, ...wanted }, await scratchFor(data, name));
+      const from = await extractPart(
+        restic,
+        { id: backup.id, rawLinks, ...wanted },
+        await scratchFor(data, name),
+      );
       if (!(await isInScratch(data, from))) throw notFound(path);
       folders.push({ from, to });
     }

@@ -8,6 +8,7 @@ import { type FolderSize, measureParts } from "./folder-sizes.ts";
 import { withTemporaryJson } from "./full-disk.ts";
 import { isInScratch, type KeptLabel, type KeptSummary, keep, mountsBesides, withScratch } from "./kept.ts";
 import { forgetAndPrune, isKeeperFull } from "./pruning.ts";
+import { findRawLinks } from "./raw-links.ts";
 import { INCOMPLETE, listSnapshots, type Restic, savedSnapshot } from "./restic.ts";
 import { backupsToKeep, findLosses } from "./retention.ts";
 import {
@@ -120,10 +121,12 @@ async function saveParts(
   const { data } = components;
   const parts = await data.parts("backup");
   const paths = parts.map(({ path }) => path);
-  const skipped = (await skippedPaths(parts)).map((path) => `--exclude=${escapeGlob(path)}`);
-  const command = ["backup", "--json", `--host=${app}`, ...skipped, descriptionFile(data), ...paths];
+  const skipped = await skippedPaths(parts);
+  const excludes = skipped.map((path) => `--exclude=${escapeGlob(path)}`);
+  const command = ["backup", "--json", `--host=${app}`, ...excludes, descriptionFile(data), ...paths];
   const untouched = await mountsBesides(data, parts);
-  const description = { path: descriptionFile(data), value: { record, bundle, parts, untouched } };
+  const rawLinks = await findRawLinks(paths, skipped);
+  const description = { path: descriptionFile(data), value: { record, bundle, parts, untouched, rawLinks } };
   return withTemporaryJson(data.access, description, async () => {
     const saved = await takeSnapshot(components, command, paths);
     // Both come afterwards, so that they notice data that vanishes during the backup.
@@ -222,10 +225,18 @@ async function needsOf(
   return needs;
 }
 
-async function extract(data: AppData, restic: Restic, { backup, parts }: OpenBackup): Promise<Part[]> {
+async function extract(
+  data: AppData,
+  restic: Restic,
+  { backup, parts, rawLinks }: OpenBackup,
+): Promise<Part[]> {
   const extracted: Part[] = [];
   for (const part of parts) {
-    const path = await extractPart(restic, { id: backup.id, part }, await scratchFor(data, part.name));
+    const path = await extractPart(
+      restic,
+      { id: backup.id, part, rawLinks },
+      await scratchFor(data, part.name),
+    );
     if (!(await isInScratch(data, path))) throw new MeshError("DATA_LOSS", `The backup lacks ${part.name}`);
     extracted.push({ ...part, path });
   }

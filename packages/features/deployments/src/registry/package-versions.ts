@@ -26,10 +26,7 @@ export function createPackageVersions(
     displayNameOf: (name) => name.replace("/", "@"),
     backup: {
       labelOf: ({ id, version }) => `${id}@${version}`,
-      save() {
-        const resources = dependenciesFirst(versions.all().map(({ spec }) => spec));
-        return resources.length === 0 ? undefined : { resources, nodeNames: {} };
-      },
+      list: () => dependenciesFirst(versions.all().map(({ spec }) => spec)),
     },
     formerly: formerPackages,
   });

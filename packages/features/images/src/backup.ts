@@ -6,8 +6,8 @@ import { MAX_SAVED_IMAGE_BYTES } from "./contract/index.ts";
 import type { ImagesComponents } from "./ports.ts";
 import type { SavedImage } from "./records.ts";
 
-async function currentImages(components: ImagesComponents): Promise<CatalogImage[]> {
-  return (await components.catalog.read()).images.filter(
+async function currentImages(components: ImagesComponents, tag?: string): Promise<CatalogImage[]> {
+  return (await components.catalog.read(tag)).images.filter(
     ({ isConfirmed, isCurrent }) => isCurrent && isConfirmed,
   );
 }
@@ -28,7 +28,7 @@ export async function planFor(
   { digest, name }: SavedImage,
   { backup, request: { occasion } }: PlanContext<SavedImage>,
 ): Promise<RestorePlan<SavedImage>> {
-  const current = (await currentImages(components)).find((image) => image.name === name);
+  const [current] = await currentImages(components, name);
   // In a recovery, the owner has uploaded it again meanwhile.
   if (current !== undefined && (current.digest === digest || occasion !== undefined)) return undefined;
   const change = current === undefined ? "Upload it" : "Move the tag back to the saved image";

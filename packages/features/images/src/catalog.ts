@@ -57,11 +57,13 @@ export class ImageCatalog {
     return this.#entries().map(({ spec }) => spec);
   }
 
-  async read(): Promise<CatalogContent> {
+  /** @param tag leaves out the images of all other tags */
+  async read(tag?: string): Promise<CatalogContent> {
     const { store } = this;
     await store.log.adopt();
     const images: Omit<CatalogImage, "isCurrent">[] = [];
     for (const { changedAt: uploadedAt, name, spec } of this.#entries()) {
+      if (tag !== undefined && spec.name !== tag) continue;
       const states = {
         isAccepted: store.find(name) !== undefined,
         isConfirmed: !(await store.isUnderReview(name)),
@@ -69,7 +71,8 @@ export class ImageCatalog {
       images.push(...namesIn(name).map((named) => ({ ...spec, ...named, ...states, uploadedAt })));
     }
     images.sort((a, b) => compare(a.name, b.name) || b.sequence - a.sequence || compare(a.digest, b.digest));
-    const currentOf = (tag: string) => images.find(({ isAccepted, name }) => isAccepted && name === tag);
+    const currentOf = (wanted: string) =>
+      images.find(({ isAccepted, name }) => isAccepted && name === wanted);
     return {
       images: images.map((image) => ({ ...image, isCurrent: currentOf(image.name) === image })),
       deleted: store.deletions().flatMap(({ name }) => namesIn(name)),

@@ -11,23 +11,20 @@ import { type ResourceStore } from "./store.ts";
 type Store<Spec extends object> = ResourceStore<Spec, unknown>;
 
 /** A restore goes through a procedure, so that the gateway checks and audits each change. It has no route. */
-function restoreRequest<Spec extends object>(
-  { kind }: Store<Spec>,
-  shape: z.ZodRawShape,
-  hasContents: boolean,
-) {
+function restoreRequest<Spec extends object>({ kind }: Store<Spec>, shape: z.ZodRawShape) {
   return procedure({
     name: `${kind.kind}.restore-saved`,
     summary: `Restore a ${kind.noun} from a backup`,
     input: z.object({
       // The audit log names the object by this field, which not every spec has.
-      name: z.string(),
+      name: z.string().optional(),
       ...shape,
       ...(kind.needsPassword && { password: passwordSchema }),
     }),
-    // Contents may hold secrets too, and take long to check.
-    ...((kind.secret !== undefined || hasContents) && { idempotency: "none" as const }),
-    ...(hasContents && { isUntimed: true as const }),
+    changes: "configuration",
+    // A spec may hold secrets, and take long to check.
+    idempotency: "none",
+    isUntimed: true,
     output: z.null(),
     right: kind.rights.save,
   });
@@ -42,7 +39,7 @@ export function backupOf<Spec extends object>(
     options;
   const { key, kind, mapNodes, nameOf, needsPassword, noun } = store.kind;
   const shape = contents?.shape ?? savedShapeOf(store.kind);
-  const restoreSaved = restoreRequest(store, shape, contents !== undefined);
+  const restoreSaved = restoreRequest(store, shape);
 
   function labelIn({ nodeNames }: Saved<Spec>, saved: Spec): string {
     const label = labelOf?.(saved, nodeNames) ?? nameOf(saved);
@@ -63,11 +60,8 @@ export function backupOf<Spec extends object>(
     if ("problem" in plan) return [{ name, ...plan }];
     const { spec, ...about } = plan;
     async function apply(): Promise<void> {
-      await request.calls.call(
-        restoreSaved,
-        { name, ...spec, ...passwordFrom(store, request) },
-        request.context,
-      );
+      const input = { ...(!("name" in shape) && { name }), ...spec, ...passwordFrom(store, request) };
+      await request.calls.call(restoreSaved, input, request.context);
       await afterRestore?.(saved, request);
     }
     return [{ name, ...about, validate: () => void passwordFrom(store, request), apply }];

@@ -1,6 +1,8 @@
+import { stateValue } from "@pi-controller/feature/state";
 import { MemoryDisk, MemoryEdits, memoryState } from "@pi-controller/feature/testing";
 import { silentLogger } from "@pi-controller/runtime";
 import { expect, it } from "vitest";
+import * as z from "zod";
 import { manifest } from "../manifest.ts";
 import { migrate } from "./index.ts";
 
@@ -22,4 +24,26 @@ it.each([
   });
   expect(JSON.parse(disk.texts.get("backup-schedule") ?? "")).toEqual({ mesh: before });
   expect(await ownEdits.heads("backup-schedule")).toHaveLength(imported);
+});
+
+it("gives a restore that 0.4.0 has begun its list of machines", async () => {
+  const state = memoryState(manifest);
+  const files = (["restored", "restoreContent"] as const).map((name) =>
+    state.open(name, stateValue(z.unknown())),
+  );
+  const parts = { nodes: [{ name: "printer" }] };
+  await files[0]?.set({ schedule: kept.schedule, parts });
+  await files[1]?.set({ layers: [{ parts }] });
+  await migrate({
+    ownEdits: new MemoryEdits(),
+    openFormer: (_file, format) => memoryState(manifest).open("targets", format),
+    logger: silentLogger,
+    paths: { resetCode: "", clusterData: "", trial: "" },
+    state,
+  });
+  const migrated = { parts: { machines: parts.nodes } };
+  expect(await state.open("restored", stateValue(z.unknown())).read()).toMatchObject(migrated);
+  expect(await state.open("restoreContent", stateValue(z.unknown())).read()).toMatchObject({
+    layers: [migrated],
+  });
 });

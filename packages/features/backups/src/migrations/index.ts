@@ -8,6 +8,8 @@ import { migrateTargets } from "./targets.ts";
 
 export { formerTargetFiles as formerFiles } from "./targets.ts";
 
+const withPartsSchema = z.looseObject({ parts: z.record(z.string(), z.unknown()).optional() });
+
 export async function migrate(context: ImportContext & MigrationContext<typeof manifest>): Promise<void> {
   const { ownEdits, state } = context;
   await migrateTargets(context);
@@ -16,6 +18,21 @@ export async function migrate(context: ImportContext & MigrationContext<typeof m
   await file.load();
   await importOwnCopy(ownEdits, "backup-schedule", formerSchedule, file.values());
   // A restore that the upgrade has interrupted.
-  const restore = await state.open("restored", stateValue(z.looseObject({ schedule: z.unknown() }))).read();
-  if (restore !== undefined) await file.set("mesh", { schedule: restore.schedule });
+  const pending = state.open("restored", stateValue(withPartsSchema));
+  const restore = await pending.read();
+  if (restore === undefined) return;
+  await file.set("mesh", { schedule: restore["schedule"] });
+  await pending.set(withMachines(restore));
+  const sealed = state.open(
+    "restoreContent",
+    stateValue(z.looseObject({ layers: z.array(withPartsSchema) })),
+  );
+  const content = await sealed.read();
+  if (content !== undefined) await sealed.set({ ...content, layers: content.layers.map(withMachines) });
+}
+
+/** The part `nodes` also was the list of machines. */
+function withMachines(saved: z.infer<typeof withPartsSchema>): z.infer<typeof withPartsSchema> {
+  const machines = saved.parts?.["nodes"];
+  return machines === undefined ? saved : { ...saved, parts: { ...saved.parts, machines } };
 }

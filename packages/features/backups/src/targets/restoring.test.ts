@@ -2,6 +2,7 @@ import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { applyAll, openedAt, restoreRequest, savedBy } from "@pi-controller/feature/testing";
 import { expect, it } from "vitest";
 import { removeBackupTarget } from "../contract/index.ts";
+import { targetsCollection } from "../records.ts";
 import { BUCKET, ID, startMesh } from "./targets.fixture.ts";
 
 const FOLDER = { kind: "folder", place: "/mnt/usb" } as const;
@@ -60,4 +61,19 @@ it.each([true, undefined])("keeps isApproved=%s of a target in a backup of 0.4.0
   const { a, approvals, differences, mesh } = await start("a", "b");
   await mesh.run(applyAll(await differences([{ ...FOLDER, id: ID, node: a, nodeName: "a", isApproved }])));
   expect(approvals.listings()).toMatchObject([{ id: ID, node: a, isApproved: isApproved === true }]);
+});
+
+it("saves a signed backup target's own place, whatever another member lists for it", async () => {
+  const { a, add, contextOf, mesh, part } = await start("a", "b");
+  await add("a", FOLDER);
+  const listing = contextOf("a").documents.own.collection(targetsCollection).get(ID) ?? expect.unreachable();
+  await mesh.run(
+    contextOf("b")
+      .documents.own.collection(targetsCollection)
+      .put(ID, { ...listing, place: "/tmp" }),
+  );
+  mesh.crash("a");
+  await mesh.clock.advance(60_000);
+  const saved = { resources: [{ ...FOLDER, node: a }] };
+  expect([await part.save(), await part.ofNode?.({ id: a, name: "a" })]).toMatchObject([saved, saved]);
 });

@@ -9,24 +9,21 @@ import {
 import type { TargetSpec } from "../contract/target.ts";
 import { formerSettingsIn } from "../migrations/targets.ts";
 import { targetsCollection } from "../records.ts";
-import type { Approvals } from "./approvals.ts";
 import type { TargetSettings } from "./copy-target.ts";
 import { adoptTarget } from "./procedures.ts";
 import type { TargetStore } from "./target-store.ts";
 import type { Targets } from "./targets.ts";
 
 interface Components extends Pick<FeatureContext, "calls" | "documents" | "nodes"> {
-  readonly approvals: Pick<Approvals, "has">;
   readonly targetStore: TargetStore;
   readonly targets: Pick<Targets, "all" | "atHome">;
 }
 
 /** Backups save where they are copied to, so that the copies go on after a card has died. */
 export function targetsBackup(components: Components): BackupOptions<TargetSpec> {
-  const { calls, nodes, targetStore: store } = components;
-  const list = (): TargetSpec[] => savedTargets(components);
+  const { calls, documents, nodes, targets, targetStore: store } = components;
   return {
-    list,
+    list: () => savedTargets(components, targets.atHome()),
     labelOf: ({ node, place }, nodeNames) => `${nodeNames[node]}:${place}`,
     secrets: {
       ...store.logins.inBackups(),
@@ -34,7 +31,15 @@ export function targetsBackup(components: Components): BackupOptions<TargetSpec>
         resources.filter(secretDigestOf).map(({ place }) => `the backup target ${place}`),
     },
     ofNode({ id, name }, earlier) {
-      const saved = nodes.all().includes(id) ? list() : (earlier?.resources ?? []);
+      const listings = () =>
+        documents
+          .node(id)
+          .collection(targetsCollection)
+          .all()
+          .map((record) => ({ ...record, node: id }));
+      const saved = nodes.all().includes(id)
+        ? savedTargets(components, listings())
+        : (earlier?.resources ?? []);
       const resources = saved.filter((target) => target.node === id && !isRemoved(store, target));
       return { resources, nodeNames: { [id]: name } };
     },
@@ -49,17 +54,28 @@ export function targetsBackup(components: Components): BackupOptions<TargetSpec>
   };
 }
 
-/** What the nodes list wins over a record, because it also has the targets without one, and a node for those whose own has left. */
-function savedTargets({ approvals, targets, targetStore: store }: Components): TargetSpec[] {
-  const signed = store.resources.all().flatMap(({ spec }) => (spec.kind === undefined ? [] : spec));
-  const listed = targets.atHome().map(({ id, kind, mountPoint, node, place, secretDigest = null }) => ({
-    ...{ id, kind, node, place, secretDigest },
-    ...(mountPoint !== undefined && { mountPoint }),
-    standbys: [],
-    isApproved: approvals.has({ id, node }),
-  }));
-  const byId = new Map([...signed, ...listed].map((target) => [target.id, target]));
-  return [...byId.values()].filter((target) => !isRemoved(store, target));
+/** @param listings count only for the targets that have no signed settings, because any member can write one */
+function savedTargets(
+  { nodes, targetStore: store }: Components,
+  listings: ReturnType<Targets["atHome"]>,
+): TargetSpec[] {
+  const signed = store.resources.all().flatMap(({ spec }) => {
+    if (spec.kind === undefined) return [];
+    // A server's target outlives its node, but a user has approved it only there.
+    const node = store.nodesOf(spec).find((each) => nodes.all().includes(each)) ?? spec.node;
+    return { ...spec, node, standbys: [], isApproved: spec.isApproved && node === spec.node };
+  });
+  const unsigned = listings.flatMap(({ id, kind, mountPoint, node, place, secretDigest = null }) => {
+    const approval = store.resources.find(id)?.spec;
+    if (approval?.kind !== undefined) return [];
+    return {
+      ...{ id, kind, node, place, secretDigest: store.digestOf(id) ?? secretDigest },
+      ...(mountPoint !== undefined && { mountPoint }),
+      standbys: [],
+      isApproved: approval?.isApproved === true && approval.node === node && approval.place === place,
+    };
+  });
+  return [...signed, ...unsigned].filter((target) => !isRemoved(store, target));
 }
 
 function isRemoved(store: TargetStore, target: TargetSpec): boolean {
@@ -76,7 +92,7 @@ function planFor(
   if (isListed(components, target)) return undefined;
   const plan = planToAdd(components, target, context);
   // Apps reach a target through their own node, so a replacement gets it even if a standby makes the copies.
-  if (request.occasion === "replacement" && plan !== undefined && "spec" in plan) return plan;
+  if (request.occasion === "replacement" && "spec" in plan) return plan;
   const copier = components.targets.all().find(({ id }) => id === target.id)?.node;
   return copier === undefined || isBeingReplaced(copier, request) ? plan : undefined;
 }
@@ -84,8 +100,8 @@ function planFor(
 function planToAdd(
   { nodes, targetStore: store }: Components,
   target: TargetSpec,
-  { backup, request, standard }: PlanContext<TargetSpec>,
-): RestorePlan<TargetSpec> {
+  { backup, request }: PlanContext<TargetSpec>,
+): NonNullable<RestorePlan<TargetSpec>> {
   const change = "Copy backups to it again";
   if (!nodes.all().includes(target.node))
     return { change, problem: `${backup.nodeNames[target.node]} is no longer in the mesh` };
@@ -95,8 +111,7 @@ function planToAdd(
   if (login !== null && login?.place !== target.place)
     return { change, problem: "The target's password or key was not saved. Add the target again" };
   const standbys = login === null ? [] : store.standbysFor(target);
-  const plan = standard({ ...store.logins.conceal(target), login, standbys });
-  return plan && { ...plan, change };
+  return { change, spec: { ...store.logins.conceal(target), login, standbys } };
 }
 
 /** The plan of a replacement has no secrets yet. */

@@ -19,6 +19,7 @@ import { formerPolicy, formerQuotas } from "../migrations/former-limits.ts";
 
 const DEFAULT_POLICY: GpioPolicy = Object.freeze(gpioPolicySchema.parse({}));
 const LIMITS = ["pins", "pwm", "i2cDevices", "spiDevices", "powerMilliwatts"] as const;
+const UNLIMITED = Object.fromEntries(LIMITS.map((name) => [name, null]));
 
 /**
  * The quotas and the safety policy that this node enforces. An edit that it cannot verify may be genuine or forged, so it
@@ -41,7 +42,7 @@ export class PinLimits {
       describe: ({ namespace, ...limits }) =>
         `Pin quota of ${namespace} (${listFields(limits) || "no limits"})`,
       backup: {
-        describeChange: (current, saved) => `Quota: ${describeChanges(current, saved) ?? "fewer limits"}`,
+        describeChange: (current, saved) => `Quota: ${describeChanges(current, { ...UNLIMITED, ...saved })}`,
       },
       formerly: { ...formerQuotas, ownCopy },
     });

@@ -46,6 +46,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     locks,
     pins,
     templateGrants: (claim) => home.templates.grantedDigest(claim),
+    unrestoredNames: backups.unrestoredNames,
   });
   const { apps, deployments, images } = createApps(member, context, {
     backups: backups.storage,

@@ -1,7 +1,6 @@
 // The features that run users' programs.
 
 import { type AppsFeature, type AppsPorts, appsFeature } from "@pi-controller/apps";
-import { unrestoredNames } from "@pi-controller/backups";
 import { manifests } from "@pi-controller/catalog/manifests";
 import type { Clusters } from "@pi-controller/clusters";
 import { type DeploymentsFeature, deploymentsFeature } from "@pi-controller/deployments";
@@ -22,20 +21,18 @@ export function createJobs(
     clusters,
     locks,
     pins,
-    templateGrants,
+    ...ports
   }: {
     readonly clusters: Clusters;
     readonly locks: ReturnType<typeof locksFeature>;
     readonly pins: PinsFeature;
-    readonly templateGrants: JobsPorts["templateGrants"];
-  },
+  } & Pick<JobsPorts, "templateGrants" | "unrestoredNames">,
 ): ReturnType<typeof jobsFeature> {
   return jobsFeature(context(manifests.jobs), {
     clusters: clusters.access,
     locks: locks.locks,
     pins: jobPinsPorts(member, pins.local),
-    templateGrants,
-    unrestoredNames: (part) => unrestoredNames(member.documents.mesh, part),
+    ...ports,
     signAsUser: (...args) => member.security.signAsUser(...args),
   });
 }

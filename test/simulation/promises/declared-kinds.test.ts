@@ -36,6 +36,7 @@ it("finds every declaration in a contract", () => {
   // Users change these only through their features' own procedures, such as `devices.rename`.
   const internal = [
     "appInvitations",
+    "chosenSuccessors",
     "composeApps",
     "deploymentRecords",
     "deviceChanges",

@@ -13,6 +13,7 @@ import { type BackupsOptions, type BackupsPorts, createModules } from "./modules
 import { oldCardProcedures } from "./old-cards.ts";
 import { backupProblemSource } from "./problems/problem-source.ts";
 import { backupProcedures, rekeyingProcedures } from "./procedures.ts";
+import { unrestoredNames } from "./records.ts";
 import { recoveryKeysOf } from "./secrets/sealing.ts";
 import { targetsBackup } from "./targets/restoring.ts";
 
@@ -22,6 +23,8 @@ export interface BackupsFeature extends Feature {
   readonly storage: BackupStorage;
   /** The backup targets that have this folder or address. */
   readonly targetsAt: (place: string) => readonly { readonly id: string; readonly node: NodeId }[];
+  /** See `unrestoredNames`. */
+  readonly unrestoredNames: (part: string) => readonly string[];
   readonly recovery: Pick<Recovery, "recover">;
   readonly recoveryKeys: FeatureContext["recoveryKeys"];
   /** Seals the key of the root certificate to the kits that lack it. It logs a failure, and the next call tries again. */
@@ -38,12 +41,13 @@ export function backupsFeature(
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
   const { clusters, deleted, directory, finisher, maker, schedule, targets, maintenance } = modules;
-  const { targetStore } = modules;
+  const { successors, targetStore } = modules;
+  const targetsKind = [targetStore.resources, targetsBackup({ ...context, ...modules })] as const;
   const onChange = (): void => {
     maintenance.checkSoon();
     clusters.checkSoon();
   };
-  return withResources([schedule.store, [targetStore.resources, targetsBackup({ ...context, ...modules })]], {
+  return withResources([schedule.store, targetsKind, successors], {
     procedures: [
       ...backupProcedures({ ...context, ...ports, ...modules }),
       ...rekeyingProcedures({ ...context, ...ports, ...modules }, options),
@@ -69,6 +73,8 @@ export function backupsFeature(
     clusters: clusters.restores,
     storage: backupStorage({ ...modules, withAuthority: ports.withAuthority }),
     targetsAt: (place) => modules.targets.all().filter((target) => target.place === place),
+    unrestoredNames: (part) =>
+      unrestoredNames(context.documents.mesh, part, (name) => successors.find(name) !== undefined),
     recovery: lazyRecovery(context, { kit: modules.kit, recoverAdmin: ports.recoverAdmin }, options),
     recoveryKeys: recoveryKeysOf(context, modules.kit),
     async sealRoot(authority) {

@@ -4,7 +4,7 @@ import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { expect, it, vi } from "vitest";
 import { LostNodes, type LostNodesComponents } from "./lost-nodes.ts";
 import { manifest } from "./manifest.ts";
-import { lostNodesCollection, lostReservationsCollection, successorsCollection } from "./records.ts";
+import { lostNodesCollection, lostReservationsCollection } from "./records.ts";
 import { storeProgress } from "./restoring/progress.ts";
 
 const SHED = { id: sampleNodeId(9), name: "shed", labels: {}, model: null };
@@ -25,7 +25,7 @@ it.each([
 ])("while the step %s is open, the successor of shed makes %i of its reservations", async (step, count) => {
   const world = new TestMesh({ manifests: [manifest], features: () => ({}) });
   await world.add("pi");
-  const { documents, logger, nodes } = world.peer("pi").contextOf(manifest);
+  const { documents, logger } = world.peer("pi").contextOf(manifest);
   const { mesh } = documents;
   await world.run(mesh.collection(lostNodesCollection).put(SHED.id, SHED));
   const reservation = { node: SHED.id, resource: "GPIO17" };
@@ -34,7 +34,6 @@ it.each([
   const restoreReservation = vi.fn(async () => {});
   const lostNodes = new LostNodes({
     mesh,
-    nodes,
     logger,
     roster: { describeSelf: vi.fn<LostNodesComponents["roster"]["describeSelf"]>() },
     pins: { restoreReservation },
@@ -43,5 +42,4 @@ it.each([
   await world.run(lostNodes.replaceWithSelf("shed", "test"));
   expect(restoreReservation).toHaveBeenCalledTimes(count);
   expect(lostNodes.all()).toHaveLength(1 - count);
-  expect(mesh.collection(successorsCollection).get("shed")).toEqual({ node: nodes.self });
 });

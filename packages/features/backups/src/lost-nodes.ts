@@ -6,12 +6,7 @@ import type { Logger } from "@pi-controller/runtime";
 import { MeshError, nodeNameSchema } from "@pi-controller/schema";
 import { type LostNode, type ReplacementResult, replaceLostNode } from "./contract/index.ts";
 import type { PinRestores } from "./ports.ts";
-import {
-  lostNodesCollection,
-  lostReservationsCollection,
-  successorsCollection,
-  unfinishedRestore,
-} from "./records.ts";
+import { lostNodesCollection, lostReservationsCollection, unfinishedRestore } from "./records.ts";
 
 /** The id of a restore's step for an emergency stop, in any layer. Its key is a node's name if the stop is of one node. */
 const STOP_STEP = /^(?:earlier-)*emergency-stops\/(?<key>.+)$/;
@@ -31,7 +26,6 @@ export const takeOverLostNode = procedure({
 
 export interface LostNodesComponents {
   readonly mesh: WritableDocument;
-  readonly nodes: Pick<FeatureContext["nodes"], "self">;
   readonly roster: Pick<FeatureContext["roster"], "describeSelf">;
   readonly pins: Pick<PinRestores, "restoreReservation">;
   readonly parts: () => readonly BackupPart[];
@@ -80,7 +74,6 @@ export class LostNodes {
     const { displayName, labels, name } = node;
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.describeSelf(update, { correlationId });
-    await this.chooseSelf(name);
     if (this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
     const reservations = mesh.collection(lostReservationsCollection);
     const problems: string[] = [];
@@ -105,12 +98,6 @@ export class LostNodes {
         "Could not recreate some reservations of a lost node",
       );
     return { reservations: made, problems };
-  }
-
-  /** Records that this machine replaces a lost node, without taking anything over yet. */
-  async chooseSelf(name: string): Promise<void> {
-    const { mesh, nodes } = this.#components;
-    await mesh.collection(successorsCollection).put(name, { node: nodes.self });
   }
 
   /** Discards a lost node and its reservations. @throws MeshError NOT_FOUND */

@@ -36,6 +36,7 @@ import type { MeshRestore } from "./restoring/mesh-restore.ts";
 import { unrestoredPart, withLostNodes } from "./restoring/unrestored.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { collectSecrets } from "./secrets/collecting.ts";
+import { createSuccessors, type Successors } from "./successors.ts";
 import { Approvals } from "./targets/approvals.ts";
 import { openTarget } from "./targets/open-target.ts";
 import { TargetStore } from "./targets/target-store.ts";
@@ -85,6 +86,7 @@ export interface BackupModules {
   readonly lostNodes: LostNodes;
   readonly maker: BackupMaker;
   readonly schedule: Schedule;
+  readonly successors: Successors;
   readonly targets: Targets;
   readonly targetStore: TargetStore;
   readonly maintenance: BackupMaintenance;
@@ -131,6 +133,7 @@ export function createModules(
   const finisher = new RestoreFinisher({
     ...shared,
     signedRestore,
+    successors: restoring.successors.log,
     lostNodes,
     schedule,
     adopt: (source, options) => adoptRestoreSource(shared, source, options),
@@ -193,7 +196,7 @@ function restoreModules(
   context: FeatureContext<typeof manifest>,
   ports: BackupsPorts,
   directory: Directory,
-): Pick<BackupModules, "restore" | "unrestored"> & {
+): Pick<BackupModules, "restore" | "successors" | "unrestored"> & {
   readonly signedRestore: RestoreFinisherComponents["signedRestore"];
 } {
   const {
@@ -204,7 +207,8 @@ function restoreModules(
   } = context;
   const isGenuine = (source: RestoreProgress["source"]): boolean =>
     isSigned("restore source", source, trust.view.authority);
-  const components = { ...context, ...ports, directory, isGenuine, mesh };
+  const successors = createSuccessors(context);
+  const components = { ...context, ...ports, directory, isGenuine, mesh, successors };
   const restore = new LazyService("restore", async () => {
     const module = await import("./restoring/mesh-restore.ts");
     return new module.MeshRestore({ ...components, meshId: trust.view.meshId });
@@ -214,6 +218,7 @@ function restoreModules(
     mesh.collection(restoreProgressCollection).get(MESH)?.coordinator === nodes.self;
   return {
     restore,
+    successors,
     unrestored: unrestoredPart(components),
     async signedRestore() {
       const { report } = ports.trial;

@@ -31,9 +31,9 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
   const restoreSettings = vi.fn(async () => {});
   const onKeysReplaced = vi.fn();
   const lostNodes = {
-    chooseSelf: vi.fn(async () => {}),
     replaceWithSelf: vi.fn(async () => ({ reservations: 0, problems: [] })),
   };
+  const publish = vi.fn(async (_edit: unknown) => {});
   const mesh = { transact: async () => {}, collection: () => ({ put: putRestoration }) };
   const finisher = new RestoreFinisher({
     mesh: mesh as unknown as WritableDocument,
@@ -42,6 +42,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     pins: { restoreSettings, activeStop: () => undefined, restoreStop: async () => {} },
     onKeysReplaced,
     lostNodes,
+    successors: { publish },
     schedule: { restore: async () => {} },
     signedRestore: async () => undefined,
     adopt: async () => {},
@@ -55,6 +56,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     isPending: state.exists("restored"),
     restoration: putRestoration.mock.lastCall?.[1],
     lostNodes,
+    publish,
     restoreSettings,
     onKeysReplaced,
   };
@@ -73,9 +75,12 @@ it("discards an interrupted restore once the node has joined another mesh", asyn
 it("takes a node's outputs over at once, unless the backup has an emergency stop", async () => {
   const running = await finish({ replaces: "shed" }, []);
   expect(running.lostNodes.replaceWithSelf).toHaveBeenCalledOnce();
-  const stopped = await finish({ replaces: "shed", parts: { "emergency-stops": [{}] } }, []);
+  const stopped = await finish(
+    { replaces: "shed", successor: "signed", parts: { "emergency-stops": [{}] } },
+    [],
+  );
   expect(stopped.lostNodes.replaceWithSelf).not.toHaveBeenCalled();
-  expect(stopped.lostNodes.chooseSelf).toHaveBeenCalledWith("shed");
+  expect(stopped.publish).toHaveBeenCalledWith("signed");
 });
 
 it("passes each backup part to its feature", async () => {
@@ -122,7 +127,8 @@ it("restores a moved node's devices only after its emergency stop is cleared", a
     source: { describe: () => ({ id: MESH_ID, name: "home" }) },
     parts: () => [],
     pins: { restoreSettings: async () => {}, activeStop, restoreStop },
-    lostNodes: { replaceWithSelf, chooseSelf: async () => {} },
+    lostNodes: { replaceWithSelf },
+    successors: { publish: async () => {} },
     schedule: { restore: async () => {} },
     signedRestore: async () => undefined,
     adopt: async () => {},

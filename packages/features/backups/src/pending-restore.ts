@@ -34,6 +34,7 @@ import { type AdoptOptions, type RestoreSource, restoreSourceSchema } from "./re
 import type { MeshRestore } from "./restoring/mesh-restore.ts";
 import type { Schedule } from "./schedule.ts";
 import type { BackupsState } from "./state.ts";
+import type { Successors } from "./successors.ts";
 
 const STOPS_PART = "emergency-stops";
 const RETRY_MS = 1_000;
@@ -47,6 +48,8 @@ const pendingRestoreSchema = z.object({
   from: restorationSchema,
   /** The name of the node that this machine replaces, if any. */
   replaces: nodeNameSchema.nullable(),
+  /** The founding admin's signed edit of that choice. */
+  successor: z.unknown().optional(),
   ...meshContentSchema.pick({ nodes: true, reservations: true, clusters: true }).shape,
   /** Only after new keys. A restore has them in its sealed content. */
   parts: savedPartsSchema.optional(),
@@ -89,7 +92,8 @@ export interface RestoreFinisherComponents {
   readonly source: Pick<MeshSource, "describe">;
   readonly parts: () => readonly BackupPart[];
   readonly pins: Pick<PinRestores, "activeStop" | "restoreSettings" | "restoreStop">;
-  readonly lostNodes: Pick<LostNodes, "chooseSelf" | "replaceWithSelf">;
+  readonly lostNodes: Pick<LostNodes, "replaceWithSelf">;
+  readonly successors: Pick<Successors["log"], "publish">;
   readonly schedule: Pick<Schedule, "restore">;
   /** Undefined unless this node has a share in a restore that is not over. */
   readonly signedRestore: () => Promise<Pick<MeshRestore, "plan" | "resume" | "savedParts"> | undefined>;
@@ -204,7 +208,7 @@ export class RestoreFinisher implements Service {
 
   /** @returns the names of the parts that were skipped */
   async #finish(pending: PendingRestore): Promise<readonly string[]> {
-    const { adopt, mesh, pins, schedule } = this.#components;
+    const { adopt, lostNodes, mesh, pins, schedule, successors } = this.#components;
     await pins.restoreSettings(pending.settings);
     const signedRestore = await this.#components.signedRestore();
     const saved = signedRestore?.savedParts() ?? pending.parts ?? {};
@@ -221,7 +225,10 @@ export class RestoreFinisher implements Service {
       if (pending.sealedRoot !== undefined) transaction.put(sealedRootCollection, MESH, pending.sealedRoot);
     });
     await schedule.restore(pending.schedule);
-    if (pending.replaces !== null) await this.#takeOver(pending.replaces, saved);
+    await successors.publish(pending.successor);
+    // A takeover starts outputs, so after an emergency stop it is left to `MeshRestore`, which first signs the stop again.
+    if (pending.replaces !== null && saved[STOPS_PART] === undefined)
+      await lostNodes.replaceWithSelf(pending.replaces, "restore");
     const isCurrent = pending.from.rekeyingNode !== undefined;
     if (pending.source !== undefined)
       await adopt(pending.source, { isCurrent, signal: this.#stopped.signal });
@@ -230,13 +237,6 @@ export class RestoreFinisher implements Service {
     await mesh.collection(restorationCollection).put(MESH, restoration);
     await this.#pending.set(undefined);
     return skippedParts;
-  }
-
-  /** A takeover starts outputs, so after an emergency stop it is left to `MeshRestore`, which first signs the stop again. */
-  async #takeOver(name: string, saved: SavedParts): Promise<void> {
-    const { lostNodes } = this.#components;
-    if (saved[STOPS_PART] === undefined) await lostNodes.replaceWithSelf(name, "restore");
-    else await lostNodes.chooseSelf(name);
   }
 
   /** @returns the names of the parts that no feature of this peer can read */

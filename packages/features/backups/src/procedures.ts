@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { FeatureContext } from "@pi-controller/feature";
 import { restorableParts } from "@pi-controller/feature/backup";
 import { type CallContext, type Implementation, implement } from "@pi-controller/procedures";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as contract from "./contract/index.ts";
 import type { KitChangeComponents } from "./kit/changes.ts";
 import { takeOverLostNode } from "./lost-nodes.ts";
@@ -13,7 +14,6 @@ import {
   MESH,
   restorationCollection,
   restoreProgressCollection,
-  successorsCollection,
   unfinishedRestore,
 } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
@@ -63,11 +63,24 @@ function restoreProcedures({
   documents,
   lostNodes,
   makeWayFor,
+  nodes,
   restore,
+  successors,
 }: BackupProceduresComponents): readonly Implementation[] {
   const continueRestore = async (call: CallContext): Promise<void> => {
     if (unfinishedRestore(documents.mesh) !== undefined) (await restore.load()).continueWithoutSecrets(call);
   };
+  /** Whether the machine has taken over without a signed choice, as when the request for that was interrupted. */
+  const lacksOnlyChoice = ({
+    lostNode,
+    node,
+  }: {
+    readonly lostNode: string;
+    readonly node: NodeId;
+  }): boolean =>
+    unfinishedRestore(documents.mesh) !== undefined &&
+    successors.find(lostNode) === undefined &&
+    nodes.nameOf(node) === lostNode;
   return [
     implement(contract.getRestore, async (_, call) => (await restore.load()).status(call)),
     implement(contract.continueRestore, async (secrets, call) =>
@@ -79,10 +92,19 @@ function restoreProcedures({
         .collection(lostNodesCollection)
         .all()
         .find(({ name }) => name === request.lostNode);
+      // It is signed first, so that nothing changes for a login that cannot sign.
+      const choice = await successors.prepare({ name: request.lostNode, node: request.node }, call);
       if (lost !== undefined) await makeWayFor(request.node, lost, call);
-      const result = await calls.call(takeOverLostNode, request, call);
-      // The machine's own record may not have arrived yet.
-      await documents.mesh.collection(successorsCollection).put(request.lostNode, { node: request.node });
+      const result =
+        lost === undefined && lacksOnlyChoice(request)
+          ? { reservations: 0, problems: [] }
+          : await calls.call(takeOverLostNode, request, call).catch(async (error: unknown) => {
+              // A slow machine still takes over, and the lost node is then no longer listed.
+              if (error instanceof MeshError && error.code === "DEADLINE_EXCEEDED")
+                await successors.log.publish(choice);
+              throw error;
+            });
+      await successors.log.publish(choice);
       await continueRestore(call);
       return result;
     }),

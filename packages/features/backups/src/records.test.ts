@@ -1,7 +1,7 @@
 import { TestMesh } from "@pi-controller/feature/testing";
 import { expect, it } from "vitest";
 import { manifest } from "./manifest.ts";
-import { isBeingRestored, lostNodesCollection, successorsCollection, unrestoredNames } from "./records.ts";
+import { isBeingRestored, lostNodesCollection, unrestoredNames } from "./records.ts";
 import { storeProgress } from "./restoring/progress.ts";
 
 const LOST = { id: "lost-node", name: "pi-a", labels: {}, model: null };
@@ -31,11 +31,12 @@ it("counts a replaced node as being restored while steps remain", async () => {
   expect(isBeingRestored(mesh, LOST.id)).toBe(false);
 });
 
+const hasSuccessor = (name: string): boolean => name === "pi-b";
+
 /** A restore in which pi-b has a successor, and pi-a is still lost. */
 async function restoringDirectories() {
   const mesh = await meshDocument();
   await mesh.collection(lostNodesCollection).put(LOST.id, LOST);
-  await mesh.collection(successorsCollection).put("pi-b", { node: "successor" });
   const source = { sha256: "0".repeat(64), stolen: false, signature: "" };
   const ids = ["earlier-job-directories/pi-a:log", "job-directories/pi-b:counter", "jobs/counter"];
   const steps = ids.map(
@@ -46,7 +47,7 @@ async function restoringDirectories() {
 }
 
 it("names the objects of a part that a restore has still to bring back", async () => {
-  expect(unrestoredNames(await restoringDirectories(), "job-directories")).toEqual([
+  expect(unrestoredNames(await restoringDirectories(), "job-directories", hasSuccessor)).toEqual([
     "pi-a:log",
     "pi-b:counter",
   ]);
@@ -55,5 +56,5 @@ it("names the objects of a part that a restore has still to bring back", async (
 it("no longer expects the objects of a node that was forgotten", async () => {
   const mesh = await restoringDirectories();
   await mesh.collection(lostNodesCollection).delete(LOST.id);
-  expect(unrestoredNames(mesh, "job-directories")).toEqual(["pi-b:counter"]);
+  expect(unrestoredNames(mesh, "job-directories", hasSuccessor)).toEqual(["pi-b:counter"]);
 });

@@ -121,10 +121,14 @@ export function unfinishedRestore(
  * The names of a part's objects that a restore has still to bring back, from its own backup or an earlier one in it. An object
  * named `NODE:NAME` does not count once its node is forgotten, because no machine will get it.
  */
-export function unrestoredNames(mesh: ReadonlyDocument, part: string): string[] {
+export function unrestoredNames(
+  mesh: ReadonlyDocument,
+  part: string,
+  hasSuccessor: (lostNode: string) => boolean,
+): string[] {
   const isForgotten = (node: string | undefined): boolean =>
     node !== undefined &&
-    mesh.collection(successorsCollection).get(node) === undefined &&
+    !hasSuccessor(node) &&
     mesh
       .collection(lostNodesCollection)
       .all()
@@ -136,13 +140,6 @@ export function unrestoredNames(mesh: ReadonlyDocument, part: string): string[] 
     })
     .filter((name) => !isForgotten(/^([^:]+):/.exec(name)?.[1]));
 }
-
-/** The machine that an admin has chosen for a lost node, by the lost node's name. */
-export const successorsCollection = defineCollection({
-  name: "lost-node-successors",
-  backup: { omitted: "transient" },
-  schema: z.object({ node: nodeIdSchema }),
-});
 
 /** The original mesh's nodes and their reservations, until machines replace them. */
 export const lostNodesCollection = defineCollection({

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { firstIntents } from "@pi-controller/access";
 import type { Founder } from "@pi-controller/feature/resources";
+import { firstEdit } from "@pi-controller/feature/resources";
 import {
   type BackupPreview,
   type BackupPreviewRequest,
@@ -37,6 +38,7 @@ import { restoreToken } from "./restoring/token.ts";
 import { rootLabel } from "./root-label.ts";
 import { firstSchedule } from "./schedule.ts";
 import type { BackupsState } from "./state.ts";
+import { chosenSuccessors } from "./successors.ts";
 
 export interface RestoreMeshComponents {
   readonly nodeKey: NodeKey;
@@ -130,6 +132,7 @@ export async function restoreMesh(
           ...(source.stolen && { isAfterTheft: true }),
         },
         replaces,
+        successor: replaces && firstEdit(chosenSuccessors, { name: replaces, node: nodeKey.node }, founder),
         nodes: peersOf(content),
         ...pins,
         clusters: content.clusters,

@@ -2,7 +2,9 @@ import { hash } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Feature } from "@pi-controller/feature";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import { firstEdit, withResources } from "@pi-controller/feature/resources";
 import { MemoryDisk, memoryState, TEST_PASSWORD, TestMesh } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { HOUR_MS, MeshError } from "@pi-controller/schema";
@@ -16,6 +18,7 @@ import { openBackup, sealBackup } from "../format/backup-file.ts";
 import { contentOf, type MeshContent, type SavedParts } from "../format/mesh-content.ts";
 import { manifest } from "../manifest.ts";
 import { lostNodesCollection } from "../records.ts";
+import { chosenSuccessors, createSuccessors, type Successors } from "../successors.ts";
 import { layersOf, restoreContentFormat } from "./content.ts";
 import { MeshRestore } from "./mesh-restore.ts";
 import { storeProgress } from "./progress.ts";
@@ -108,12 +111,15 @@ async function found(file: string, { stolen = false } = {}) {
   const objects = new Objects();
   const logOut = vi.fn(async () => {});
   const typed = [{ kitKey: kit.identity, password: TEST_PASSWORD }];
-  const mesh: TestMesh<typeof manifest, { backups: { services: [MeshRestore] } }> = new TestMesh({
+  type Backups = Feature & { readonly restore: MeshRestore; readonly successors: Successors };
+  const mesh: TestMesh<typeof manifest, { backups: Backups }> = new TestMesh({
     manifests: [manifest],
     features(context) {
       const { calls } = context;
+      const successors = createSuccessors(context);
       const restore = new MeshRestore({
         ...context,
+        successors,
         state: memoryState(manifest, card),
         mesh: context.documents.mesh,
         meshId: MESH_ID,
@@ -127,11 +133,12 @@ async function found(file: string, { stolen = false } = {}) {
           logIn: async () => ({ calls, context: mesh.caller(), logOut }),
         },
       });
-      return { backups: { services: [restore] } };
+      return { backups: withResources([successors], { services: [restore], restore, successors }) };
     },
   });
   await mesh.add("pi");
-  const restore = () => mesh.peer("pi").features.backups.services[0];
+  const restore = () => mesh.peer("pi").features.backups.restore;
+  const successors = () => mesh.peer("pi").features.backups.successors;
   const settle = () => mesh.clock.advance(60_000);
   async function begin() {
     await restore().plan();
@@ -154,6 +161,14 @@ async function found(file: string, { stolen = false } = {}) {
         .node("pi")
         .documents.mesh.collection(lostNodesCollection)
         .put(name, { id: sampleNodeId(name.charCodeAt(3)), name, labels: {}, model: null }),
+    choose: (name: string) => mesh.run(successors().save({ name, node: mesh.node("pi").id }, mesh.caller())),
+    /** Writes a choice with a signature that no user has made, as any member can. */
+    forgeChoice: async (name: string) => {
+      const { id } = mesh.node("pi");
+      const forger = { node: id, nowMs: mesh.clock.now(), userName: "ada", sign: () => "forged" };
+      await mesh.run(successors().log.publish(firstEdit(chosenSuccessors, { name, node: id }, forger)));
+      expect(successors().unverified()).toHaveLength(1);
+    },
     isOnCard: () => stored().exists(),
     secretsOnCard: async () => (await stored().read())?.layers[0]?.secrets.map(({ content }) => content),
     dismissElsewhere: () => storeProgress(mesh.node("pi").documents.mesh, undefined, []),
@@ -195,6 +210,22 @@ it("names the nodes to replace first, and calls the steps that have failed witho
   expect(restoreText(status())).toMatch(
     /^2 nodes to replace: pi-b, pi-c\.\n.*\nPending .*\n- Restore rules: frost\n$/s,
   );
+});
+
+it("gives nothing of a lost node to a member that names itself its successor", async () => {
+  const { begin, forgeChoice, lose, objects, status } = await found(await backupOf(HOUSE));
+  await lose("pi-b");
+  await forgeChoice("pi-b");
+  await begin();
+  expect(objects.requests.at(-1)?.successorOf(sampleNodeId(7), "pi-b")).toBeUndefined();
+  expect(status().state).toBe("waiting");
+});
+
+it("gives what a lost node had to the successor that a user has signed", async () => {
+  const { begin, choose, objects } = await found(await backupOf(HOUSE));
+  await choose("pi-b");
+  await begin();
+  expect(objects.requests.at(-1)?.successorOf(sampleNodeId(7), "pi-b")).toBe("node-id-pi");
 });
 
 it("reports that it is running before its steps are listed", async () => {

@@ -47,7 +47,7 @@ export interface MeshRestoreComponents
       FeatureContext<typeof manifest>,
       "clock" | "confirm" | "logger" | "nodes" | "operations" | "state"
     >,
-    Pick<SourceComponents, "parts">,
+    Pick<SourceComponents, "parts" | "successors">,
     TypedKeyComponents {
   readonly mesh: WritableDocument;
   readonly meshId: string;

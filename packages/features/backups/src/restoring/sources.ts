@@ -19,7 +19,8 @@ import {
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { LOST_NODE_STEP } from "../contract/index.ts";
 import { takeOverLostNode } from "../lost-nodes.ts";
-import { lostNodesCollection, successorsCollection } from "../records.ts";
+import { lostNodesCollection } from "../records.ts";
+import type { Successors } from "../successors.ts";
 import type { Layer } from "./content.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
@@ -27,6 +28,7 @@ export interface SourceComponents {
   readonly mesh: ReadonlyDocument;
   readonly nodes: Pick<KnownNodes, "all">;
   readonly parts: () => readonly BackupPart[];
+  readonly successors: Pick<Successors, "find">;
 }
 
 export interface RestoreWork extends Pick<SavedWork, "ids" | "remark"> {
@@ -107,10 +109,10 @@ function digestsIn(layer: Layer, { name, schema, secrets }: BackupPart): readonl
 
 /** The member that an admin has chosen for a lost node. A matching name is not enough: it says nothing about the wiring. */
 export function chosenSuccessor(
-  { mesh, nodes }: SourceComponents,
+  { nodes, successors }: SourceComponents,
   name: string | undefined,
 ): NodeId | undefined {
-  const chosen = name === undefined ? undefined : mesh.collection(successorsCollection).get(name)?.node;
+  const chosen = name === undefined ? undefined : successors.find(name)?.spec.node;
   return nodes.all().find((node) => node === chosen);
 }
 

@@ -13,9 +13,16 @@ it("lists only the links whose targets are not UTF-8, outside the skipped folder
     symlinkSync(Buffer.from(TARGET, "latin1"), `${root}/${folder}/raw`);
     symlinkSync("café", `${root}/${folder}/plain`);
   }
-  expect(await findRawLinks([root], [`${root}/cache`])).toEqual([
+  expect(await findRawLinks([root], [`${root}/cache`], 1_000)).toEqual([
     { path: `${root}/album/raw`, target: TARGET },
   ]);
+});
+
+it("lists as many links as fit, instead of failing the backup", async () => {
+  const root = temporaryFolder();
+  for (const name of ["a", "b", "c"]) symlinkSync(Buffer.from(TARGET, "latin1"), `${root}/${name}`);
+  const length = Buffer.byteLength(JSON.stringify({ path: `${root}/a`, target: TARGET })) + 1;
+  expect(await findRawLinks([root], [], 2 * length)).toHaveLength(2);
 });
 
 it("leaves a listed link alone that had another target when restic saved it", async () => {
@@ -25,7 +32,8 @@ it("leaves a listed link alone that had another target when restic saved it", as
   expect(readlinkSync(`${root}/link`)).toBe("tea");
 });
 
-it.each(["/../outside/link", "/door/link"])(
+// The low bytes of the last one's first characters spell "../outside/".
+it.each(["/../outside/link", "/door/link", "/\u012E\u012E\u012Foutside\u012Flink"])(
   "does not mend the link %s, which is outside the restored folder",
   async (path) => {
     const root = temporaryFolder();

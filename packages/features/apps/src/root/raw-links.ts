@@ -2,19 +2,28 @@
 import { isUtf8 } from "node:buffer";
 import { lchown, lstat, lutimes, readdir, readlink, realpath, symlink, unlink } from "node:fs/promises";
 import { posix } from "node:path";
-import { MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { pathIn } from "./folder-sizes.ts";
 
 /** The list is in the backup's description, which a restore reads into memory. */
 export const MAX_RAW_LINKS_LENGTH = 4 * 2 ** 20;
+/** On a full disk, the description must fit into the reserve of `full-disk.ts`, even with the largest bundle. */
+export const FULL_DISK_RAW_LINKS_LENGTH = 16 * 1_024;
 
 /** Both fields have one character for each byte. */
 export const rawLinkSchema = z.object({ path: z.string(), target: z.string() });
 export type RawLink = z.infer<typeof rawLinkSchema>;
 
-/** The app may be running, so entries may disappear meanwhile. @throws MeshError RESOURCE_EXHAUSTED */
-export async function findRawLinks(roots: readonly string[], skipped: readonly string[]): Promise<RawLink[]> {
+/**
+ * The app may be running, so entries may disappear meanwhile.
+ *
+ * @param maxLength in bytes of JSON. Further links are left out, because a backup with broken links is better than none
+ */
+export async function findRawLinks(
+  roots: readonly string[],
+  skipped: readonly string[],
+  maxLength: number,
+): Promise<RawLink[]> {
   const links: RawLink[] = [];
   // Other roots are visited by themselves.
   const passed = new Set([...roots, ...skipped]);
@@ -28,13 +37,9 @@ export async function findRawLinks(roots: readonly string[], skipped: readonly s
       const target = entry.isSymbolicLink() ? await targetOf(path) : undefined;
       if (target === undefined || isUtf8(target)) continue;
       const link = { path: path.toString("latin1"), target: target.toString("latin1") };
-      links.push(link);
       length += Buffer.byteLength(JSON.stringify(link)) + 1;
-      if (length > MAX_RAW_LINKS_LENGTH)
-        throw new MeshError(
-          "RESOURCE_EXHAUSTED",
-          `Too many symbolic links have targets that are not UTF-8, such as ${path.toString()}. Rename their targets`,
-        );
+      if (length > maxLength) return links;
+      links.push(link);
     }
   }
   return links;
@@ -45,7 +50,8 @@ export async function mendRawLinks(folder: string, links: readonly RawLink[]): P
   if (links.length === 0) return;
   const root = await realpath(folder, "latin1");
   for (const link of links) {
-    const path = posix.join(root, posix.join("/", link.path));
+    // A character beyond Latin-1 loses its high byte, and so may turn into a dot or a slash.
+    const path = posix.join(root, posix.join("/", bytesOf(link.path).toString("latin1")));
     const [at, parent, target] = [bytesOf(path), bytesOf(posix.dirname(path)), bytesOf(link.target)];
     if ((await realpath(parent, "latin1").catch(() => undefined)) !== posix.dirname(path)) continue;
     const restored = await targetOf(at);

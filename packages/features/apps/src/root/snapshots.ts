@@ -5,10 +5,10 @@ import { MeshError } from "@pi-controller/schema";
 import { KUBERNETES_SHARE } from "../mounts/checks.ts";
 import { type AppData, escapeGlob, flush, LONG, type Part, skippedPaths } from "./app-data.ts";
 import { type FolderSize, measureParts } from "./folder-sizes.ts";
-import { withTemporaryJson } from "./full-disk.ts";
+import { isNearlyFull, withTemporaryJson } from "./full-disk.ts";
 import { isInScratch, type KeptLabel, type KeptSummary, keep, mountsBesides, withScratch } from "./kept.ts";
 import { forgetAndPrune, isKeeperFull } from "./pruning.ts";
-import { findRawLinks } from "./raw-links.ts";
+import { FULL_DISK_RAW_LINKS_LENGTH, findRawLinks, MAX_RAW_LINKS_LENGTH } from "./raw-links.ts";
 import { INCOMPLETE, listSnapshots, type Restic, savedSnapshot } from "./restic.ts";
 import { backupsToKeep, findLosses } from "./retention.ts";
 import {
@@ -125,7 +125,8 @@ async function saveParts(
   const excludes = skipped.map((path) => `--exclude=${escapeGlob(path)}`);
   const command = ["backup", "--json", `--host=${app}`, ...excludes, descriptionFile(data), ...paths];
   const untouched = await mountsBesides(data, parts);
-  const rawLinks = await findRawLinks(paths, skipped);
+  const room = (await isNearlyFull(data.folder)) ? FULL_DISK_RAW_LINKS_LENGTH : MAX_RAW_LINKS_LENGTH;
+  const rawLinks = await findRawLinks(paths, skipped, room);
   const description = { path: descriptionFile(data), value: { record, bundle, parts, untouched, rawLinks } };
   return withTemporaryJson(data.access, description, async () => {
     const saved = await takeSnapshot(components, command, paths);

@@ -9,7 +9,8 @@ type Node = Awaited<ReturnType<typeof startNode>>;
 const home = (version: number, more = "") => app(version, `clusters: [home]\n${more}`);
 const numbersAt = ({ store }: Node) => store.get("hello")?.revisions.map(({ number }) => number);
 const fallbackAt = ({ store }: Node) => fallbackOf(store.get("hello") ?? expect.unreachable())?.number;
-const publishedAt = (node: Node) => node.collection<{ digest: string }>({ name: "earlier-deployment-edits" });
+const publishedAt = (node: Node) =>
+  node.collection<{ digest: string; record?: object }>({ name: "earlier-deployment-edits" });
 const settle = (...nodes: Node[]) => Promise.all(nodes.map(({ context }) => context.clock.advance(1)));
 
 async function toReviewAt({ records }: Node) {
@@ -52,6 +53,21 @@ it("writes back an earlier revision that is missing from the mesh document", asy
   await settle(node);
   expect(fallbackAt(await startNode(node.collections, 100))).toBe(1);
 });
+
+it.each(["keptWith", "signature"])(
+  "writes back an earlier revision whose %s a member has spoiled",
+  async (field) => {
+    const node = await startNode();
+    for (const version of [1, 2]) await rollOut(node, version);
+    const published = publishedAt(node).all()[0] ?? expect.unreachable();
+    const { digest, record } = published;
+    const spoiled = field === "keptWith" ? { keptWith: "x" } : { record: { ...record, signature: "x" } };
+    await publishedAt(node).put(`hello/${digest}`, { ...published, ...spoiled });
+    await settle(node);
+    const late = await startNode(node.collections, 100);
+    expect([fallbackAt(late), await toReviewAt(late)]).toEqual([1, []]);
+  },
+);
 
 it("does not take another revision for the one that a record names", async () => {
   const [node, other] = [await startNode(), await startNode()];

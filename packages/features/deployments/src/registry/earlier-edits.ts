@@ -81,9 +81,14 @@ export class EarlierEdits {
     return this.#collection.all().reduce((sum, each) => sum + JSON.stringify(each).length, 0);
   }
 
-  /** Writes those that the mesh document lacks. @throws MeshError as `Collection.put` */
+  /** Writes those that the mesh document lacks, or has with a spoiled signature. @throws MeshError as `Collection.put` */
   async publish(edits: readonly Edit[]): Promise<void> {
-    for (const edit of edits) if (!(await this.#published(edit.id, edit.digest))) await this.#put(edit);
+    for (const edit of edits) {
+      const published = await this.#published(edit.id, edit.digest);
+      const isSpoiled =
+        published?.problem !== undefined && (await this.#checked(edit, edit.signature)).problem === undefined;
+      if (published === undefined || isSpoiled) await this.#put(edit);
+    }
   }
 
   /** Makes the mesh document hold the edits that the deployment's record names. @throws MeshError as `Collection.put` */

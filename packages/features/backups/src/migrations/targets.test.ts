@@ -96,6 +96,25 @@ it.each([
   expect(bucket.writes).toEqual(writes);
 });
 
+it("leaves an approved target to its own node when a standby that has listed it is replaced", async () => {
+  const { contextOf, copy, mesh, publish } = await upgrade();
+  await publish("backup-target-approvals", "backup target", {
+    id: ID,
+    node: record.home,
+    place: BUCKET.place,
+  });
+  await copy();
+  mesh.crash("a");
+  await copy(1);
+  expect(contextOf("b").documents.own.collection(targetsCollection).get(ID)).toBeDefined();
+  const [part] = mesh.peer("b").features.backups.backupParts ?? [];
+  const savedOf = (name: string) => part?.ofNode?.({ id: mesh.node(name).id, name });
+  expect([await savedOf("a"), await savedOf("b")]).toMatchObject([
+    { resources: [{ id: ID, isApproved: true }] },
+    { resources: [] },
+  ]);
+});
+
 it("removes an unsigned target", async () => {
   const { at, cardsWith, copy, mesh } = await upgrade();
   await mesh.call(removeBackupTarget, { id: ID, node: record.home }, { at: "b" });

@@ -31,12 +31,14 @@ export function targetsBackup(components: Components): BackupOptions<TargetSpec>
         resources.filter(secretDigestOf).map(({ place }) => `the backup target ${place}`),
     },
     ofNode({ id, name }, earlier) {
+      // A standby lists a target too, once it has taken over.
+      const homeOf = (target: string) => nodes.all().find((node) => node === store.homeOf(target)) ?? id;
       const listings = () =>
         documents
           .node(id)
           .collection(targetsCollection)
           .all()
-          .map((record) => ({ ...record, node: id }));
+          .map((record) => ({ ...record, node: homeOf(record.id) }));
       const saved = nodes.all().includes(id)
         ? savedTargets(components, listings())
         : (earlier?.resources ?? []);

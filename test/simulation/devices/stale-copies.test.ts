@@ -214,6 +214,22 @@ it("a return that has no new labels keeps the room that the stale copy has got m
   expect([room, await home.problems(1)]).toEqual(["Cellar", []]);
 });
 
+it("a return that is refused at first, and accepted later, keeps what was counted in between", async () => {
+  const home = await Home.start(3);
+  await home.add("water", WATER, 1);
+  const bringBack = await cutOff(home, 1);
+  await move(home, "water", 2);
+  await pulse(home, 2, 3);
+  await home.call(updateDevice, { name: "water", node: nodeIdOf(1), gpio: 20, ...PENDING });
+  await home.call(createDevice, { name: "lamp", node: nodeIdOf(1), kind: "switch", gpio: 20 }, { at: 1 });
+  await bringBack();
+  await pulse(home, 1, 1);
+  await home.call(deleteDevice, { name: "lamp" });
+  await home.run(GONE_MS);
+  const { settings, state } = await home.call(getDevice, { name: "water" });
+  expect([settings.gpio, state.values["count"]]).toEqual([20, 8]);
+});
+
 describe("discarding a lost return", () => {
   it.each([
     ["keeps what was counted elsewhere, and since", {}, 8],

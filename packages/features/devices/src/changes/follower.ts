@@ -176,7 +176,7 @@ export class Follower {
     return noted;
   }
 
-  /** Likewise, takes the total and values of a refused return, if they mean the same here. That would switch a real output off. */
+  /** Takes the total and values of a refused return once, if they mean the same here. Not for a real output, which the restart would switch off. */
   async #keepBelongings(
     change: NodeChange,
     last: Result | undefined,
@@ -210,8 +210,7 @@ export class Follower {
     const change = held()?.id === id && move === last?.move ? { ...share, move: undefined } : share;
     const before = fingerprintOf(held(), part);
     const lostLabels = labelsLostBy(change, held());
-    if (!isSatisfied(change, held()))
-      await this.#carryOut(change, held(), devices.editor, await this.#admit(change, held(), last));
+    if (!isSatisfied(change, held())) await this.#carryOut(change, held(), devices.editor, last);
     return { before, after: fingerprintOf(held(), part), move, lostLabels };
   }
 
@@ -263,9 +262,10 @@ export class Follower {
     change: NodeChange,
     held: DeviceRecord | undefined,
     editor: Editor,
-    requester: Requester,
+    last: Result | undefined,
   ): Promise<void> {
     const { rules } = this.#components;
+    const requester = await this.#admit(change, held, last);
     const by = requester.userName;
     const { name } = held ?? change;
     if (change.part === "name") {
@@ -291,7 +291,7 @@ export class Follower {
       if (name !== change.name) demand(requester, { verb: "update", resource: "devices", name });
       await editor.update({ ...wanted.settings, name, replace: true }, { by, requester });
       if (!isReturn(change)) return;
-      await editor.rejoin(name, carried);
+      if (last?.kept !== digestOfMove(change)) await editor.rejoin(name, carried);
     } else {
       demand(requester, { verb: "create", resource: "devices" });
       const creation = { ...carried, by, requester, movedFrom: from, formerSettings, original };

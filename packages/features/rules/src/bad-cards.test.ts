@@ -3,7 +3,7 @@ import { sleep } from "@pi-controller/runtime";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { deleteRule, disableRule, updateRule } from "./contract/index.ts";
 import { is, keep } from "./testing/sample-rules.ts";
-import { HOUSE, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
+import { HOUSE, infoOf, MINUTE, SHED, TestHome } from "./testing/test-home.ts";
 
 const name = "rule";
 const watering = keep(is("door", "closed"), "pump");
@@ -62,4 +62,17 @@ it("keeps the grants of a thermostat rule whose deletion its node refuses", asyn
   home.fullDisks.add(SHED);
   await expect(home.call(deleteRule, { name })).rejects.toThrow("full");
   expect(home.endedGrants).toEqual([]);
+});
+
+it("ends a thermostat's grants once the edit that removes it is stored, even if its node then fails", async () => {
+  const home = await TestHome.start();
+  await home.create({ thermostat: { sensor: "air", output: "pump", target: 20 } });
+  home.infos.push({ ...infoOf(name, "thermostat", SHED), definedByRule: name });
+  home.fullDisks.add(SHED);
+  await expect(home.call(updateRule, { name, ...watering })).rejects.toThrow("full");
+  expect(home.endedGrants).toEqual([]);
+  home.fullDisks.clear();
+  home.beforeRulesWrite = () => home.fullDisks.add(SHED);
+  await expect(home.call(updateRule, { name, ...watering })).rejects.toThrow("stays pending");
+  expect(home.endedGrants).toEqual(["devices/rule"]);
 });

@@ -118,11 +118,7 @@ export class Editor {
 
   /** A rule whose outputs are now on other nodes moves there. */
   async update(request: RuleRequest, options: SaveOptions, call: CallContext): Promise<Answers> {
-    const device = deviceOfRule(this.#components, request.name);
-    const answers = await this.#save(this.#existing(request.name, call), request, options, call);
-    const keepsDevice = (device === request.name ? request.kind : request.thermostat) !== undefined;
-    if (device !== undefined && !keepsDevice) await this.#components.endGrants?.("devices", device);
-    return answers;
+    return this.#save(this.#existing(request.name, call), request, options, call);
   }
 
   /** Signs only a text that this node has verified, or that the rule's nodes vouch for: any member can write to their documents. */
@@ -321,7 +317,9 @@ export class Editor {
     options: SaveOptions,
     call: CallContext,
   ): Promise<Answers> {
-    const { changes, nodes, timeZone } = this.#components;
+    const { changes, endGrants, nodes, timeZone } = this.#components;
+    const device = deviceOfRule(this.#components, request.name);
+    const keepsDevice = (device === request.name ? request.kind : request.thermostat) !== undefined;
     const [latest] = latestFirst(state.intended);
     const before = latest && currentSpec(latest, timeZone());
     const spec = await this.checked(request, call, before);
@@ -343,7 +341,10 @@ export class Editor {
     await delivery.check();
     endDryRun(call);
     await delivery.store();
-    const answers = await answersOf(delivery);
+    // A stored edit takes effect sooner or later, even if a node has failed.
+    const answers = await answersOf(delivery).finally(async () => {
+      if (device !== undefined && !keepsDevice) await endGrants?.("devices", device);
+    });
     const atLead = answers.get(rule.nodes[0] ?? "");
     if (atLead) await awaitSequence(this.#components, atLead);
     return answers;
@@ -370,14 +371,14 @@ export class Editor {
     const definitionAt = async (node: NodeId): Promise<RuleSpec> => ({
       ...specOf(await calls.call(messages.definitionAtNode, { node, name }, call)),
       name,
-      enabled: true,
     });
+    const textOf = (spec: RuleSpec) => canonicalJson(withOnStale({ ...spec, enabled: true }));
     const spec = await definitionAt(source);
     for (const { node } of divide(spec, devices, source).filter((share) => share.node !== source)) {
       const theirs = await definitionAt(node).catch((error: unknown) => {
         if (!hasCode(error, "NOT_FOUND")) throw error;
       });
-      if (theirs === undefined || canonicalJson(withOnStale(theirs)) !== canonicalJson(withOnStale(spec)))
+      if (theirs === undefined || textOf(theirs) !== textOf(spec))
         throw new MeshError(
           "FAILED_PRECONDITION",
           `${nodes.nameOf(node)} does not have this version of the rule. Check the rule, and save it as enabled`,

@@ -7,7 +7,7 @@ import { currentSpec, type PlacedSpec, withoutPlacement } from "./published.ts";
 interface Renewal {
   /** The signed text that the user was shown. */
   readonly reviewed: PlacedSpec;
-  /** The text that would be saved. */
+  /** The text that would be saved, as its nodes have it: a published copy can hide that it is disabled. */
   readonly spec: RuleSpec;
   readonly timeZone: string | undefined;
 }

@@ -1,7 +1,8 @@
 // A node stores and publishes a rule with the edit that has brought it, whose signature identifies the rule's author.
 import { decodeAny, type Edit } from "@pi-controller/feature/resources";
 import { type NodeId, parseJson } from "@pi-controller/schema";
-import { type ChangedRule, ruleResource } from "./contract/index.ts";
+import { specOfChange } from "./change.ts";
+import { ruleResource } from "./contract/index.ts";
 import { digestOfText } from "./migrations/text-signatures.ts";
 import { type PlacedRule, type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
 import { leadOf } from "./shares.ts";
@@ -19,8 +20,12 @@ export function editIn({ signature, text }: Pick<SignedRule, "signature" | "text
 /** What a signature claims to cover. The caller has to verify it. @returns undefined unless that is a rule for this node */
 export function readSigned(signed: SignedRule, node: NodeId): SignedText | undefined {
   const edit = editIn(signed);
-  const rule: ChangedRule | undefined = edit && ruleResource.spec.safeParse(edit.content).data?.rule;
-  const spec = placedSpecSchema.safeParse(edit ? rule?.body : parseJson(signed.text)).data;
+  const content = edit && ruleResource.spec.safeParse(edit.content).data;
+  const rule = content?.rule;
+  // The store checks the rights to run only the text that `specOfChange` returns.
+  const spec = edit
+    ? content && specOfChange(content)
+    : placedSpecSchema.safeParse(parseJson(signed.text)).data;
   const nodes = rule?.nodes ?? spec?.placement?.shares.map((share) => share.node);
   if (spec === undefined || nodes?.includes(node) === false) return undefined;
   const digest = edit?.digest ?? digestOfText(leadOf(spec, node), signed.text);

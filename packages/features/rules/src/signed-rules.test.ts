@@ -1,8 +1,8 @@
 import type { SignedRecord } from "@pi-controller/feature";
 import { ForgedEdits, refusal } from "@pi-controller/feature/testing";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { disableRule, ruleResource, updateRule } from "./contract/index.ts";
-import type { StoredRule } from "./node/rule-file.ts";
+import * as ruleFile from "./node/rule-file.ts";
 import { rulesCollection } from "./published.ts";
 import { block, is, set, specNamed } from "./testing/sample-rules.ts";
 import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
@@ -48,6 +48,32 @@ it("does not take a rule's edit as evidence for a copy on another node", async (
   expect(await signed.rules()).toMatchObject([{ holders: [HOUSE] }]);
 });
 
+it("does not take an edit of one rule as evidence for another, whose rights nobody has checked", async () => {
+  const { home, signed } = await createHome();
+  home.deny("bob", ({ resource }) => resource !== "rules");
+  const edits = new ForgedEdits(home.node(SHED), ruleResource.kind);
+  const spec = specNamed("other", { when, actions: [set("pump", "on")] });
+  const content = { name: "decoy", action: "create", rule: { body: spec, jobGrants: {}, nodes: [SHED] } };
+  const edit = edits.altered(
+    edits.all()[0] ?? expect.unreachable(),
+    { id: "decoy", name: "decoy", content },
+    "bob",
+  );
+  await edits.put(edit);
+  await home.clock.advance(1_000);
+  const stamp = { author: "bob", revision: "1", updatedAt: new Date(0).toISOString() };
+  const evidence = {
+    text: Reflect.get(edit.record, "text") as string,
+    signature: edit.signature,
+    jobGrants: {},
+  };
+  const copies = home.node(SHED).documents.own.collection(rulesCollection);
+  await copies.put("other", { ...stamp, spec, signed: evidence });
+  expect((await signed.rules()).filter(({ wasVerified }) => wasVerified)).toMatchObject([
+    { holders: [HOUSE] },
+  ]);
+});
+
 it("removes a rule and its job grant through the list of signed records", async () => {
   const { home, signed } = await createHome();
   await home.run(Promise.resolve((await signed.rules())[0]?.remove?.(home.as("ada"))));
@@ -62,7 +88,7 @@ it("offers to delete a rule, but not its job grant alone", async () => {
 
 it("publishes the signatures of a rule whose published copy lacks them", async () => {
   const { home, signed } = await createHome();
-  const [stored] = (JSON.parse(home.disks.get(HOUSE) ?? "") as { rules: [StoredRule] }).rules;
+  const [stored] = (JSON.parse(home.disks.get(HOUSE) ?? "") as { rules: [ruleFile.StoredRule] }).rules;
   const { author, revision, spec, updatedAt } = stored;
   await home.stop(HOUSE);
   await home
@@ -111,6 +137,19 @@ it("does not enable a rule that was disabled before its renewal", async () => {
   await renew(listed);
   expect(await home.rule()).toMatchObject({ status: "disabled" });
   expect(await signed.rules()).toEqual([]);
+});
+
+it("does not enable a disabled rule with a renewal if a member has put its enabled copy back", async () => {
+  const { home, renew, signed } = await createHome();
+  const copies = home.node(HOUSE).documents.own.collection(rulesCollection);
+  const enabled = copies.get(name) ?? expect.unreachable();
+  await home.call(disableRule, { name });
+  // The member overwrites each repair.
+  const repair = vi.spyOn(ruleFile, "publishRule").mockResolvedValue();
+  onTestFinished(() => repair.mockRestore());
+  await copies.put(name, { ...enabled, revision: copies.get(name)?.revision ?? "" });
+  await expect(renew((await signed.rules())[0])).rejects.toThrow("another version on one of its nodes");
+  expect(await home.rule()).toMatchObject({ status: "disabled" });
 });
 
 it("does not undo an edit that was saved after the review", async () => {

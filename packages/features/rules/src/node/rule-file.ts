@@ -54,8 +54,8 @@ function publicationOf(record: StoredRule): PublishedRule {
     text,
     updatedAt,
   } = record;
-  // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
   const hasGrantsTwice = Object.keys(jobGrants).length > 0 && editIn(record) !== undefined;
+  // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
   const signed = spec.enabled &&
     template === undefined && { text, signature, jobGrants: hasGrantsTwice ? {} : jobGrants };
   return {

@@ -1,5 +1,6 @@
-import { ForgedEdits } from "@pi-controller/feature/testing";
+import { applyAll, ForgedEdits, restoreRequest } from "@pi-controller/feature/testing";
 import { describeKind } from "@pi-controller/feature/testing/kind-contract";
+import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { describe, expect, it } from "vitest";
 import {
   getNode,
@@ -16,6 +17,19 @@ describeKind(nodeNaming, async () => {
   const { id, mesh } = await startNamingMesh();
   const spec = (room: string) => ({ id, name: "b", labels: { row: "2", room } });
   return { mesh, specs: [spec("hall"), spec("cellar"), spec("attic")] };
+});
+
+it("restores a replaced node's saved labels on its successor", async () => {
+  const { featureAt, id, mesh, read } = await startNamingMesh();
+  const part = featureAt().backupParts?.find(({ name }) => name === "nodes") ?? expect.unreachable();
+  const saved = part.schema.parse({
+    resources: [{ id: sampleNodeId(9), name: "b", labels: { room: "hall" } }],
+  });
+  const caller = { calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) };
+  const differences = async () =>
+    (await part.compare?.(saved, restoreRequest(caller, { b: id })))?.differences;
+  await mesh.run(applyAll(await differences()));
+  expect([read().labels, await differences()]).toEqual([{ room: "hall" }, []]);
 });
 
 describe("editing a node", () => {

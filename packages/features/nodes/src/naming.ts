@@ -69,6 +69,13 @@ export class NodeNames {
         description: "Node names and labels",
         list: () => roster.all().flatMap(({ id }) => this.store.find(id)?.spec ?? []),
         labelOf: ({ id, name = id }) => name,
+        planFor(saved, { backup, request, standard }) {
+          const successor = request.successorOf(saved.id, saved.name) ?? saved.id;
+          // A node that has taken another one's name since the backup gets its own back.
+          return standard(
+            backup.resources.some(({ id }) => id === successor) ? saved : { ...saved, id: successor },
+          );
+        },
         describeChange: (current, saved) => describeChanges(current, { displayName: null, ...saved }),
       },
       formerly: formerLabels,

@@ -94,10 +94,11 @@ functions:
     provision_config: { container_image: "hello:1.0", port: 8080 }
 `;
 
-/** These need a node with Docker, or are only read from old data. Their features' own tests cover a signature that is not valid. */
+/** These need a node with Docker or a restored mesh, or are only read from old data. Their features' own tests cover a signature that is not valid. */
 export const kindsTestedElsewhere: readonly string[] = [
   "app",
   "app-invitation",
+  "chosen-successor",
   "device-deletion",
   "rule-withdrawal",
 ];

@@ -19,6 +19,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "view",
     "device-name",
     "backup-schedule",
+    "chosen-successor",
     "clock-policy",
     "debian-update-window",
     "deployment-backup-policy",

@@ -81,7 +81,8 @@ describe.skipIf(skipWithout(capabilities.fakeTime))("a mesh that was set up with
   });
 
   it("still lets a rule run a job whose role switches a device on another node", async () => {
-    await asObserver(home)("POST", "devices/button/state", { value: "on" });
+    // After the restart, outputs refuse commands until their node has heard from the others.
+    await expect.poll(() => asObserver(home)("POST", "devices/button/state", { value: "on" })).toBeDefined();
     await expect
       .poll(() => asObserver(office)("GET", "devices/bell"))
       .toMatchObject({ state: { values: { on: 1 } } });

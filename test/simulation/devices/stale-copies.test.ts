@@ -214,7 +214,7 @@ it("a return that has no new labels keeps the room that the stale copy has got m
   expect([room, await home.problems(1)]).toEqual(["Cellar", []]);
 });
 
-it("a return that is refused at first, and accepted later, keeps what was counted in between", async () => {
+it("a counter keeps the pulses that it counted while its move back to a node was refused", async () => {
   const home = await Home.start(3);
   await home.add("water", WATER, 1);
   const bringBack = await cutOff(home, 1);

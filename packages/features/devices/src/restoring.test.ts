@@ -131,7 +131,7 @@ it("keeps a switch tripped for a block that its old card lacks after the newer c
   );
 });
 
-it("frees a switch on an old card once the only block that it lacked, and waited for, has arrived", async () => {
+it("frees a switch once the blocking rule that its node's old card lacked has arrived", async () => {
   const home = await DeviceMesh.start();
   await restore(home, [lamp]);
   await applyWaitingCopy(home, ["hot"]);

@@ -21,7 +21,7 @@ export interface Change extends Request {
   readonly author: string;
   readonly savedAt: string;
   readonly olderNodes: readonly NodeId[] | undefined;
-  /** What its nodes store with the rule, as evidence. */
+  /** The signed edit, which the rule's nodes store as proof of its author. */
   readonly signed: SignedRule | undefined;
 }
 
@@ -65,7 +65,7 @@ export function targetsOf({ rule }: Pick<Request, "rule">): readonly NodeId[] {
   return rule?.nodes ?? [];
 }
 
-/** What a node checks before the edit is signed. Undefined unless the node is one of the targets. */
+/** The unsigned rule that a node checks before a save. Undefined if the rule is not to run on that node. */
 export function proposalFor(
   { name, rule }: Pick<Request, "name" | "rule">,
   node: NodeId,

@@ -17,7 +17,7 @@ export function editIn({ signature, text }: Pick<SignedRule, "signature" | "text
   return decodeAny({ signature, text }, ruleResource.kind, []);
 }
 
-/** What a signature claims to cover. The caller has to verify it. @returns undefined unless that is a rule for this node */
+/** Reads the rule from a signed text, without verifying the signature. @returns undefined if the text has no rule for this node */
 export function readSigned(signed: SignedRule, node: NodeId): SignedText | undefined {
   const edit = editIn(signed);
   const content = edit && ruleResource.spec.safeParse(edit.content).data;

@@ -113,7 +113,7 @@ describe("after a theft", () => {
       expect([fallbackAt(each), await toReviewAt(each)]).toEqual([2, []]);
   });
 
-  it("deleting the thief's earlier revision ends its review, and leaves the app", async () => {
+  it("deleting a thief's earlier revision of an app ends its review, and keeps the app", async () => {
     const node = await afterTheft();
     await (await toReviewAt(node))[0]?.remove?.(admin);
     await settle(node);

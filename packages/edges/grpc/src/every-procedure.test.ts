@@ -21,6 +21,8 @@ async function expectResults(
         each.yields ? { cursor: "0", changes: [], coalesced: 0 } : void handled.push(each.name),
       ),
     ),
+    // The port's rate limit runs on the system's clock, and a fast machine walks the catalog faster than it allows.
+    { limits: { requestBurst: definitions.length } },
   );
   const client = edge.connect(user);
   const results: Record<string, object> = {};

@@ -4,8 +4,9 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { type Change, specOfChange, targetsOf } from "./change.ts";
 import { type PowerAction, powerActionsOf, type RuleSpec, rightsToRun } from "./contract/index.ts";
 import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
-import { publishedRules } from "./published.ts";
+import { type PlacedRule, publishedRules } from "./published.ts";
 import { leadOf } from "./shares.ts";
+import { claimOf, editIn, signedTextOf } from "./signature.ts";
 import { verifiedSpec } from "./verified-spec.ts";
 
 export interface PowerRequest {
@@ -46,8 +47,26 @@ export async function verifyMandate(
     change.action !== "keep" &&
     (targetsOf(change)[0] !== from || actionsIn(specOfChange(change)).length === 0);
   if (isWithdrawn) throw refusal("has been changed, disabled or deleted");
-  const { signer: author } = evidence.recallIntent(copy.signed.signature);
+  const signature = await signatureBehind(components, copy, change);
+  if (signature === undefined) throw refusal("has no valid signature");
+  const { signer: author } = evidence.recallIntent(signature);
   if (author === undefined || rightsToRun(spec, rights).some((right) => author.refusal(right) !== undefined))
     throw refusal("has an author who may no longer do this");
   return { author, isNamed: actions.some(({ nodes: named }) => named !== undefined) };
+}
+
+/**
+ * The rule's node chooses which signature it publishes. So that one counts only while it is valid, and only if no accepted edit has the rule's
+ * text. Up to release 0.4.0, a rule could be signed again without a change.
+ */
+async function signatureBehind(
+  { rights, signatures }: RuleSignaturesContext & Pick<RulesPorts, "rights">,
+  copy: PlacedRule,
+  change: Change | undefined,
+): Promise<string | undefined> {
+  const accepted = change?.rule && change.signed;
+  if (accepted !== undefined && editIn(accepted) !== undefined) return accepted.signature;
+  const published = signedTextOf(copy);
+  const isValid = published && (await signatures.problemOf(claimOf(published, rights))) === undefined;
+  return (isValid ? published : accepted)?.signature;
 }

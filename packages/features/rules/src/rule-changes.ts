@@ -112,9 +112,19 @@ export class RuleChanges implements Service {
     return this.onNodes.stop();
   }
 
+  /** The published copies. One with the text of the accepted edit has that edit's signature, whichever its node has published. */
+  published(name?: string): PlacedRule[] {
+    const copies = publishedRules(this.#components).filter(({ spec }) => (name ?? spec.name) === spec.name);
+    return copies.map((copy) => {
+      const record = this.store.latestOf(copy.spec.name)?.record;
+      const isAccepted = record !== undefined && "text" in record && record.text === copy.signed?.text;
+      return isAccepted ? { ...copy, signed: { ...record, jobGrants: {} } } : copy;
+    });
+  }
+
   /** The names that a node has a rule for, or is to get one for. */
   states(): RuleState[] {
-    const published = Map.groupBy(publishedRules(this.#components), ({ spec }) => spec.name);
+    const published = Map.groupBy(this.published(), ({ spec }) => spec.name);
     const names = new Set([...published.keys(), ...this.store.log.ids()]);
     return Array.from(names, (name) => this.#stateOf(name, published.get(name) ?? [])).filter(
       ({ intended, waiting }) => intended.length + waiting.length > 0,
@@ -122,8 +132,7 @@ export class RuleChanges implements Service {
   }
 
   stateOf(name: string): RuleState {
-    const running = publishedRules(this.#components).filter(({ spec }) => spec.name === name);
-    return this.#stateOf(name, running);
+    return this.#stateOf(name, this.published(name));
   }
 
   has(name: string): boolean {

@@ -1,14 +1,17 @@
 // A node stores and publishes a rule with the edit that has brought it, whose signature identifies the rule's author.
+import type { Signed } from "@pi-controller/feature";
 import { decodeAny, type Edit } from "@pi-controller/feature/resources";
-import { type NodeId, parseJson } from "@pi-controller/schema";
+import { type Access, type NodeId, parseJson } from "@pi-controller/schema";
 import { specOfChange } from "./change.ts";
-import { ruleResource } from "./contract/index.ts";
+import { type RuleRights, rightsToRun, ruleResource } from "./contract/index.ts";
 import { digestOfText } from "./migrations/text-signatures.ts";
 import { type PlacedRule, type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
 import { leadOf } from "./shares.ts";
 
 export interface SignedText extends SignedRule {
   readonly digest: string;
+  /** Set for an edit, which only this user can sign. */
+  readonly authorName: string | undefined;
   readonly spec: PlacedSpec;
 }
 
@@ -30,11 +33,19 @@ export function readSigned(signed: SignedRule, node: NodeId): SignedText | undef
   if (spec === undefined || nodes?.includes(node) === false) return undefined;
   const digest = edit?.digest ?? digestOfText(leadOf(spec, node), signed.text);
   const jobGrants = leadOf(spec, node) === node ? (rule ?? signed).jobGrants : {};
-  return { ...signed, digest, jobGrants, spec };
+  return { ...signed, digest, authorName: edit?.changedBy, jobGrants, spec };
 }
 
 /** Like `readSigned`, for a published rule. Any member can write to that copy. */
 export function signedTextOf({ node, signed, spec }: PlacedRule): SignedText | undefined {
   const read = signed && readSigned(signed, node);
   return read?.spec.name === spec.name ? read : undefined;
+}
+
+/** What the signature has to prove. That a digest was once accepted says nothing about the signature beside it. */
+export function claimOf(
+  { authorName, digest, signature, spec }: SignedText,
+  rights: RuleRights,
+): Signed & { readonly rights: readonly Access[] } {
+  return { authorName, digest, signature, rights: rightsToRun(spec, rights) };
 }

@@ -41,6 +41,20 @@ it("runs a rule under the signature of its edit", async () => {
   expect(await signed.rules()).toMatchObject([{ signature: edit?.signature, wasVerified: true }]);
 });
 
+it("lists a rule for review after a theft, although its node publishes another user's signature", async () => {
+  const { home, signed } = await createHome();
+  const [{ digest } = expect.unreachable()] = await signed.rules();
+  const repair = vi.spyOn(ruleFile, "publishRule").mockResolvedValue();
+  onTestFinished(() => repair.mockRestore());
+  const copies = home.node(HOUSE).documents.own.collection(rulesCollection);
+  const copy = copies.get(name) ?? expect.unreachable();
+  const signature = await home.as("bob").signIntent(digest, 1_000);
+  await copies.put(name, { ...copy, signed: copy.signed && { ...copy.signed, signature } });
+  await home.clock.advance(1_000);
+  home.users.removeAsStolen("ada");
+  expect(await signed.rules()).toMatchObject([{ problem: "user-removed" }]);
+});
+
 it("does not take a rule's edit as evidence for a copy on another node", async () => {
   const { home, signed } = await createHome();
   const copiesAt = (node: string) => home.node(node).documents.own.collection(rulesCollection);

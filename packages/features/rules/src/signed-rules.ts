@@ -1,23 +1,23 @@
 import type { Signed, SignedRecord } from "@pi-controller/feature";
 import { type CallContext, demand } from "@pi-controller/procedures";
-import type { Access, NodeId, SignatureProblem } from "@pi-controller/schema";
-import { deleteRule, rightsToRun } from "./contract/index.ts";
+import type { NodeId, SignatureProblem } from "@pi-controller/schema";
+import { deleteRule } from "./contract/index.ts";
 import { describeRule } from "./describe.ts";
 import { deleteAt } from "./node-calls.ts";
 import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
-import { publishedAt, publishedRules } from "./published.ts";
+import type { PlacedRule } from "./published.ts";
 import type { Registry } from "./registry.ts";
 import { demandEffects } from "./rights.ts";
 import type { RuleChanges } from "./rule-changes.ts";
 import { leadOf } from "./shares.ts";
-import { type SignedText, signedTextOf } from "./signature.ts";
+import { claimOf, type SignedText, signedTextOf } from "./signature.ts";
 
 /** A rule's node keeps running it despite any other problem, because it has verified the signature when the rule was saved. */
 const SUSPENDING: readonly (SignatureProblem | undefined)[] = ["user-removed", "right-lost"];
 
 type Components = RuleSignaturesContext &
   RulesPorts & {
-    readonly changes: Pick<RuleChanges, "afterStops">;
+    readonly changes: Pick<RuleChanges, "afterStops" | "published">;
     readonly registry: () => Promise<Pick<Registry, "editor">>;
   };
 
@@ -38,12 +38,12 @@ export class SignedRules {
   }
 
   async rules(): Promise<SignedRecord[]> {
-    const { devices, nodes } = this.#components;
+    const { devices, nodes, rights } = this.#components;
     const names = { device: (name: string) => devices.get(name), node: (id: NodeId) => nodes.nameOf(id) };
     const records: SignedRecord[] = [];
     for (const entry of this.#entries()) {
       const { holders, spec } = entry;
-      const record = await this.#examine(entry, this.#signatureOf(entry));
+      const record = await this.#examine(entry, claimOf(entry, rights));
       records.push({
         ...record,
         key: `${holders.join("+")}/${spec.name}`,
@@ -77,7 +77,7 @@ export class SignedRules {
 
   #entries(): Entry[] {
     const entries = new Map<string, Entry>();
-    for (const copy of publishedRules(this.#components)) {
+    for (const copy of this.#components.changes.published()) {
       const signed = signedTextOf(copy);
       if (signed === undefined) continue;
       const node = leadOf(signed.spec, copy.node);
@@ -91,10 +91,6 @@ export class SignedRules {
       });
     }
     return [...entries.values()];
-  }
-
-  #signatureOf({ digest, signature, spec }: Entry): Signed & { readonly rights: readonly Access[] } {
-    return { signature, digest, rights: rightsToRun(spec, this.#components.rights) };
   }
 
   /** By job. */
@@ -116,7 +112,7 @@ export class SignedRules {
     entry: Entry,
     signed: Signed,
   ): Promise<Omit<SignedRecord, "description" | "isInEffect" | "key" | "remove">> {
-    const { changes, nodes, signatures } = this.#components;
+    const { changes, nodes, rights, signatures } = this.#components;
     const { digest, holders, spec } = entry;
     const isStopping = (holder: NodeId): boolean =>
       !changes
@@ -127,21 +123,22 @@ export class SignedRules {
       holders,
       isObsolete: holders.every((holder) => !nodes.isAlive(holder) && isStopping(holder)),
       problem: await signatures.problemOf(signed),
-      rights: [...this.#signatureOf(entry).rights, { verb: "update", resource: "rules", name: spec.name }],
+      rights: [...claimOf(entry, rights).rights, { verb: "update", resource: "rules", name: spec.name }],
       wasVerified: await signatures.wasAccepted(digest),
       keep: (call) => this.#keep(entry, call),
     };
   }
 
   async #keep({ holders, signature, spec }: Entry, call: CallContext): Promise<void> {
-    const isUnchanged = (node: NodeId) =>
-      publishedAt(this.#components, node, spec.name)?.signed?.signature === signature;
-    if (holders.some(isUnchanged)) await (await this.#components.registry()).editor.renew(spec, call);
+    const isUnchanged = ({ node, signed }: PlacedRule) =>
+      holders.includes(node) && signed?.signature === signature;
+    if (this.#components.changes.published(spec.name).some(isUnchanged))
+      await (await this.#components.registry()).editor.renew(spec, call);
   }
 
   /** Deletes only the copies with this signature, so that removing a forged copy leaves the genuine rule alone. */
   async #remove({ holders, spec: { name } }: Entry, call: CallContext): Promise<void> {
-    const copies = publishedRules(this.#components).filter(({ spec }) => spec.name === name);
+    const copies = this.#components.changes.published(name);
     const own = copies.filter(({ node }) => holders.includes(node));
     if (own.length === 0) return;
     if (own.length === copies.length) {

@@ -1,12 +1,11 @@
-import { rightsToRun } from "./contract/index.ts";
 import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
 import type { PlacedRule, PlacedSpec } from "./published.ts";
-import { signedTextOf } from "./signature.ts";
+import { claimOf, signedTextOf } from "./signature.ts";
 
 export type VerifierComponents = Pick<RuleSignaturesContext, "nodes" | "signatures"> &
   Pick<RulesPorts, "rights">;
 
-/** A published rule as its author has signed it; undefined if this node has never found that signature valid. */
+/** A published rule as a user has signed it; undefined if this node has never found a valid signature for it. It does not vouch for the published signature. */
 export async function verifiedSpec(
   { nodes, rights, signatures }: VerifierComponents,
   copy: PlacedRule,
@@ -15,8 +14,8 @@ export async function verifiedSpec(
   if (copy.node === nodes.self) return copy.spec;
   const signed = signedTextOf(copy);
   if (signed === undefined) return undefined;
-  const { digest, signature, spec } = signed;
+  const { digest, spec } = signed;
   if (await signatures.wasAccepted(digest)) return spec;
-  const problem = await signatures.problemOf({ digest, signature, rights: rightsToRun(spec, rights) });
+  const problem = await signatures.problemOf(claimOf(signed, rights));
   return problem === undefined ? spec : undefined;
 }

@@ -28,6 +28,14 @@ it("restores a rule from the mesh's copy for good after damage to its file", asy
   expect(await home.rule()).toMatchObject({ status: "active", author: "ada" });
 });
 
+it("does not restore a rule under the signature of another user than its edit's author", async () => {
+  const home = await afterDamage([set("lamp", "on")], ({ signed, ...copy }) => ({
+    ...copy,
+    signed: signed && { ...signed, signature: `bob/${editDigestOf(signed.text)}` },
+  }));
+  expect(await home.rule()).toMatchObject({ status: "suspended", needsSaving: true });
+});
+
 describe("a rules file that was found damaged during a migration", () => {
   async function startWithoutFile(home: TestHome): Promise<void> {
     home.disks.delete(HOUSE);

@@ -1,12 +1,11 @@
 // Takes the rules that a damaged file has lost from the node's document.
 import type { State } from "@pi-controller/feature/state";
 import { appliedFormat, fingerprintOf } from "../change.ts";
-import { rightsToRun } from "../contract/index.ts";
 import { stagesOf } from "../engine/sequence-stages.ts";
 import { asMigrated } from "../migrations/old-copies.ts";
 import type { RulesComponents } from "../ports.ts";
 import { type PublishedRule, rulesCollection } from "../published.ts";
-import { signedTextOf } from "../signature.ts";
+import { claimOf, signedTextOf } from "../signature.ts";
 import type { VerifierComponents } from "../verified-spec.ts";
 import type { RuleFile, StoredRule } from "./rule-file.ts";
 
@@ -54,8 +53,8 @@ async function verified(
 ): Promise<StoredRule | undefined> {
   const signed = signedTextOf({ ...copy, node: nodes.self });
   if (signed === undefined || !copy.spec.enabled) return undefined;
-  const { digest, jobGrants, signature, spec, text } = signed;
-  const problem = await signatures.problemOf({ digest, signature, rights: rightsToRun(spec, rights) });
+  const { jobGrants, signature, spec, text } = signed;
+  const problem = await signatures.problemOf(claimOf(signed, rights));
   if (problem !== undefined) return undefined;
   const { author, followsZone, isSuspended, revision, updatedAt } = copy;
   const rule = { text, signature, jobGrants, author, followsZone, revision, spec, updatedAt };

@@ -193,7 +193,11 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
     return this.caller({ user });
   }
 
-  async create(rule: Omit<RuleInput, "name"> & { name?: string }, user = "ada", at = HOUSE): Promise<Rule> {
+  async create(
+    rule: Omit<RuleInput, "name"> & { name?: string; password?: string },
+    user = "ada",
+    at = HOUSE,
+  ): Promise<Rule> {
     const created = await this.call(createRule, { name: "rule", ...rule }, { at, user });
     await this.clock.advance(0);
     return created;
@@ -338,6 +342,7 @@ export class TestHome extends TestMesh<typeof manifest, { readonly rules: RulesF
   #portsOf({ eventLog, node }: PeerParts): RulesPorts {
     return {
       devices: this.devices,
+      power: { confirm: async () => {}, run: async () => {} },
       endGrants: async (kind, name) => void this.endedGrants.push(`${kind}/${name}`),
       alerts: {
         send: async (alert) =>

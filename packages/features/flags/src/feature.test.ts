@@ -1,5 +1,6 @@
 import { successorsAmong } from "@pi-controller/feature/backup";
 import { describeKind } from "@pi-controller/feature/testing/kind-contract";
+import { DryRunPassed } from "@pi-controller/procedures";
 import { describe, expect, it } from "vitest";
 import {
   deleteFlag,
@@ -105,6 +106,15 @@ describe("flag history", () => {
     await a.call(undoFlag, { name });
     expect(await valuesAt(a)).toEqual({ [name]: "another type" });
     await a.call(undoFlag, { name, to: "1" });
+    expect(await valuesAt(a)).toEqual({ [name]: 1 });
+  });
+
+  it("checks an undo in a dry run, and changes nothing", async () => {
+    const { mesh, a } = await twoPeers();
+    const dryRun = { ...mesh.caller(), isDryRun: true };
+    await a.call(setFlag, { name, value: 1 });
+    await expect(a.call(undoFlag, { name, to: "7" }, dryRun)).rejects.toMatchObject({ code: "NOT_FOUND" });
+    await expect(a.call(undoFlag, { name }, dryRun)).rejects.toThrow(DryRunPassed);
     expect(await valuesAt(a)).toEqual({ [name]: 1 });
   });
 

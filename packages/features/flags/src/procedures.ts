@@ -101,7 +101,9 @@ export function writeProcedures({ nodeOf, store }: FlagProceduresComponents): Im
     implement(contract.removeOverride, ({ name, ...target }, call) =>
       change(name, call, () => withoutOverride(store.require(name).spec, target)),
     ),
-    implement(contract.undoFlag, async (request, call) => historyEntry(await undo(store, request, call))),
+    withDryRun(
+      implement(contract.undoFlag, async (request, call) => historyEntry(await undo(store, request, call))),
+    ),
     implement(contract.signFlags, async (_input, call) => {
       const flags = await underReview(store);
       for (const { name } of flags) await store.edit(name, (before) => before, call);

@@ -163,7 +163,7 @@ export interface SensorCommands {
 export interface ReportUrlPorts extends Pick<MeshContext, "signer"> {
   /** The URLs of this node's API. */
   readonly apiUrls: () => readonly string[];
-  /** False for a user who is disabled or deleted. */
+  /** False for a user who was disabled or deleted after a theft. */
   readonly isActiveUser: (id: string) => boolean;
 }
 

@@ -266,7 +266,7 @@ describe("the report URL of a user who is removed", () => {
   it("stops, and is left out of backups", async () => {
     const { home, kim, report } = await startWithKim();
     home.inactiveUsers.add(kim);
-    await expect(report()).rejects.toThrow("its creator is disabled or deleted");
+    await expect(report()).rejects.toThrow("its creator was disabled or deleted after a theft");
     expect(await home.feature().backupParts?.[1]?.save()).toBeUndefined();
   });
 });

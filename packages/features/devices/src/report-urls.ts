@@ -29,7 +29,7 @@ interface Placed {
 
 /** Short, because weather stations have little room for a path. */
 const KEY_BYTES = 16;
-const LAPSED = "The report URL no longer works, because its creator is disabled or deleted";
+const LAPSED = "The report URL no longer works, because its creator was disabled or deleted after a theft";
 
 /** A key belongs to a device's id, so a later device of the same name does not inherit it. */
 const keySchema = z.object({

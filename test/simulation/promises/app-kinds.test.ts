@@ -56,6 +56,8 @@ it.each([
   ["get app hello -o json", "deployments.get"],
   ["apps rm hello --delete-volumes", "deployments.delete"],
   ["apps undo --revision 2 hello", "deployments.undo"],
+  ["apps history wiki", "apps.history"],
+  ["apps history hello", "deployments.history"],
   ["apps backup hello", "deployments.backup"],
   ["apps backups hello", "deployments.backups"],
   ["apps restore hello porch", "deployments.restore-data"],
@@ -82,7 +84,7 @@ it("deletes nothing if the kind is mistyped", async () => {
 
 it.each([
   ["apps restart hello", "hello runs in a cluster"],
-  ["apps history wiki", "wiki is a Compose app"],
+  ["apps export wiki", "wiki is a Compose app"],
 ])("pictl %s explains that %s", async (line, reason) => {
   expect((await tried(line)).stderr).toContain(reason);
 });

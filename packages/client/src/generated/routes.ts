@@ -96,6 +96,7 @@ export const execInApp: RouteOf<typeof contracts.apps.execInApp> = {"name":"apps
 export const findVolumeBackups: RouteOf<typeof contracts.apps.findVolumeBackups> = {"name":"cluster-volumes.find-backups","http":{"method":"POST","path":"/api/v2/cluster-volumes/find"}};
 export const getApp: RouteOf<typeof contracts.apps.getApp> = {"name":"apps.get","http":{"method":"GET","path":"/api/v2/apps/{name}"}};
 export const getAppFiles: RouteOf<typeof contracts.apps.getAppFiles> = {"name":"apps.files","http":{"method":"GET","path":"/api/v2/apps/{name}/files"}};
+export const getAppHistory: RouteOf<typeof contracts.apps.getAppHistory> = {"name":"apps.history","http":{"method":"GET","path":"/api/v2/apps/{name}/history"}};
 export const inspectAppNode: RouteOf<typeof contracts.apps.inspectAppNode> = {"name":"apps.node","http":{"method":"GET","path":"/api/v2/nodes/{node}/apps"}};
 export const listAppBackups: RouteOf<typeof contracts.apps.listAppBackups> = {"name":"apps.backups","http":{"method":"GET","path":"/api/v2/apps/{name}/backups"}};
 export const listAppMounts: RouteOf<typeof contracts.apps.listAppMounts> = {"name":"apps.mounts","http":{"method":"GET","path":"/api/v2/apps/{name}/mounts"}};

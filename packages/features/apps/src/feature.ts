@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Feature } from "@pi-controller/feature";
 import type { Conflict } from "@pi-controller/feature/conflicts";
 import { LazyService } from "@pi-controller/feature/lazy-service";
-import { withResources } from "@pi-controller/feature/resources";
+import { presentedHistoryOf, withResources } from "@pi-controller/feature/resources";
 import { type StepAction, type StepContext, stepAction } from "@pi-controller/operations";
 import { type CallContext, type Implementation, implement, withDryRun } from "@pi-controller/procedures";
 import { implementDownload } from "@pi-controller/procedures/download";
@@ -152,6 +152,7 @@ function userProcedures({ ports, registry }: AppsComponents, { node, requests }:
       call.tell?.({ revision: registry.store.revisionOf(name) });
       return (await load()).status.get(name, call);
     }),
+    implement(api.getAppHistory, ({ name }, call) => presentedHistoryOf(registry.store, name, call)),
     implement(api.getAppFiles, async ({ name }, call) => (await load()).daily.files(name, call)),
     implement(api.readAppLogs, async (input, call) => (await load()).daily.logs(input, call)),
     implement(api.openAppShell, async (input, call) => (await load()).daily.shell(input, call)),

@@ -49,6 +49,20 @@ export async function historyOf<Spec extends object>(
   return isUnsetSetting ? [] : revisionsOf(store, await editsOf(store, name, call));
 }
 
+/** The answer to a `history` request. @throws as `historyOf` */
+export async function presentedHistoryOf<Spec extends object>(
+  store: ResourceStore<Spec, unknown>,
+  name: string,
+  call: CallContext,
+): Promise<{ items: Revision<object>[]; initial?: object }> {
+  const revisions = await historyOf(store, name, call);
+  const initial = revisions.length === 0 ? null : store.present(store.behaviour.initial?.(name));
+  return {
+    items: revisions.map((revision) => ({ ...revision, spec: store.present(revision.spec) })),
+    ...(initial && { initial }),
+  };
+}
+
 /** The winning edit of the main part and its ancestors, newest first. @throws MeshError NOT_FOUND */
 export async function ancestorsOf<Spec extends object>(
   store: ResourceStore<Spec, unknown>,

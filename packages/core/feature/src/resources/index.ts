@@ -11,7 +11,7 @@ export type {
 } from "./behaviour.ts";
 export { decodeAny, digestOf as editDigestOf, type Edit, type EditRecord, hasSeen, MAIN } from "./edit.ts";
 export { type Founder, firstEdit } from "./first-edit.ts";
-export { historyOf, type Revision, undo } from "./history.ts";
+export { historyOf, presentedHistoryOf, type Revision, undo } from "./history.ts";
 export * from "./on-nodes/index.ts";
 export { EditDatabase, type OwnEdits } from "./own-edits.ts";
 export { type SecretField, secretDigestOf } from "./secret-field.ts";

@@ -6,7 +6,7 @@ import { backupOf } from "./backup-part.ts";
 import type { BackupOptions } from "./behaviour.ts";
 import { deletionsOf } from "./deletions.ts";
 import { fileImplementations } from "./file-items.ts";
-import { historyOf, historyProcedure, type Revision, undo } from "./history.ts";
+import { historyProcedure, presentedHistoryOf, undo } from "./history.ts";
 import { confirmed } from "./password.ts";
 import { conflictsOf, signedRecordsOf } from "./review.ts";
 import { ResourceStore } from "./store.ts";
@@ -71,7 +71,6 @@ function asAnyStore(store: object): AnyStore {
 
 function standardProcedures(store: AnyStore): Implementation[] {
   const { nameOf, procedures } = store.kind;
-  const presented = (revision: Revision<object>) => ({ ...revision, spec: store.present(revision.spec) });
   const handlers: Record<
     ResourceVerb,
     (input: Record<string, unknown>, call: CallContext) => Promise<unknown>
@@ -87,16 +86,15 @@ function standardProcedures(store: AnyStore): Implementation[] {
       return store.answer(nameOf(spec), call);
     },
     delete: (key, call) => store.delete(nameOf(key), call),
-    async history(key, call) {
-      const items = (await historyOf(store, nameOf(key), call)).map(presented);
-      const initial = items.length === 0 ? null : store.present(store.behaviour.initial?.(nameOf(key)));
-      return { items, ...(initial && { initial }) };
-    },
+    history: (key, call) => presentedHistoryOf(store, nameOf(key), call),
     async undo(input, call) {
       await confirmed(store, input, call);
-      return presented(
-        await undo(store, { name: nameOf(input), to: input["to"] as string | undefined }, call),
+      const revision = await undo(
+        store,
+        { name: nameOf(input), to: input["to"] as string | undefined },
+        call,
       );
+      return { ...revision, spec: store.present(revision.spec) };
     },
   };
   return Object.entries(procedures).map(([verb, definition]) => {

@@ -1,5 +1,6 @@
 import { operationViewSchema } from "@pi-controller/operations/contract";
 import { LARGE_BODY_BYTES, procedure } from "@pi-controller/procedures/contract";
+import { resourceRevisionSchema } from "@pi-controller/procedures/resource";
 import { HOUR_MS, passwordSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { appPath, namedSchema } from "./named.ts";
@@ -114,6 +115,17 @@ export const updateApp = procedure({
 export function isUndoneWithData(ageMs: number): boolean {
   return ageMs <= HOUR_MS;
 }
+
+export const getAppHistory = procedure({
+  name: "apps.history",
+  summary: "List the latest changes of an app, newest first",
+  description: "Starting, stopping and moving it are changes too. Its files are shown as their digest.",
+  input: namedSchema,
+  output: z.object({ items: z.array(resourceRevisionSchema) }),
+  right: getApp.right,
+  errors: ["NOT_FOUND"],
+  http: { method: "GET", path: `${appPath}/history` },
+});
 
 export const undoApp = procedure({
   name: "apps.undo",

@@ -2,7 +2,15 @@ import { TEST_PASSWORD } from "@pi-controller/feature/testing";
 import { HOUR_MS, MeshError, MINUTE_MS } from "@pi-controller/schema";
 import { issueAppCertificate } from "@pi-controller/trust/app-certificates";
 import { describe, expect, it } from "vitest";
-import { certifyApp, deployApp, startApp, stopApp, undoApp, updateApp } from "../contract/index.ts";
+import {
+  certifyApp,
+  deployApp,
+  getAppHistory,
+  startApp,
+  stopApp,
+  undoApp,
+  updateApp,
+} from "../contract/index.ts";
 import { readRevision } from "../node-procedures.ts";
 import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
 
@@ -23,6 +31,18 @@ async function wikiOnTwoNodes(): Promise<AppMesh> {
   await mesh.up({ files: wikiFiles(), labels: "room=garden" });
   return mesh;
 }
+
+it("lists an app's changes on every node, newest first, without the contents of its files", async () => {
+  const mesh = await updatedWiki();
+  const { digest } = mesh.record()?.revision ?? {};
+  await mesh.call(stopApp, WIKI);
+  const { items } = await mesh.call(getAppHistory, WIKI, { at: "b" });
+  expect(items.map(({ spec, state }) => [state, spec?.["state"], spec?.["files"] === digest])).toEqual([
+    ["current", "stopped", true],
+    ["replaced", "running", true],
+    ["replaced", "running", false],
+  ]);
+});
 
 describe("an update", () => {
   it("keeps the data, and only the latest saved copy of it", async () => {

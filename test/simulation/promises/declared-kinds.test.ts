@@ -28,11 +28,12 @@ function namesIn(files: string, pattern: RegExp): string[] {
   );
 }
 
+const declarations = namesIn(
+  "!(*.test|*.fixture|*.example).ts",
+  /const (\w+) = (?:plainKind\(\s*)?defineResource\(/g,
+);
+
 it("finds every declaration in a contract", () => {
-  const names = namesIn(
-    "!(*.test|*.fixture|*.example).ts",
-    /const (\w+) = (?:plainKind\(\s*)?defineResource\(/g,
-  );
   // Users change these only through their features' own procedures, such as `devices.rename`.
   const internal = [
     "appInvitations",
@@ -43,17 +44,17 @@ it("finds every declaration in a contract", () => {
     "deviceNames",
     "reportRevocations",
   ];
-  expect([...declared.map(({ exportedAs }) => exportedAs), ...internal].toSorted()).toEqual(names.toSorted());
+  expect([...declared.map(({ exportedAs }) => exportedAs), ...internal].toSorted()).toEqual(
+    declarations.toSorted(),
+  );
 });
 
 it("runs describeKind on every kind", () => {
   const tested = namesIn("*.test.ts", /describeKind(?:<.*>)?\(\s*(\w+),/g);
   // The package `kinds` runs it on all of its own.
-  const untested = declared.filter(
-    ({ contract, exportedAs }) => contract !== contracts.kinds && !tested.includes(exportedAs),
-  );
-  // An undo signs a rule's text again, so its stored spec never comes back as it was. Its splits.test.ts and history.test.ts cover that.
-  expect(untested.map(({ kind }) => kind.kind)).toEqual(["rules"]);
+  const untested = declarations.filter((name) => !tested.includes(name) && !(name in contracts.kinds));
+  // It is no whole device, and runs describeResourceContract for each of its parts.
+  expect(untested).toEqual(["deviceChanges"]);
 });
 
 it.each(["history", "undo"] as const)("offers the %s of every kind", (verb) => {

@@ -42,18 +42,19 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "k3s-release",
     "mesh-version",
     "upgrade-package",
+    "tablet",
+    "app-invitation",
+    "deployment",
+    "flag",
+    "report-url-revocation",
   ],
-  "It is in the resource store, and only a pairing makes one": ["tablet"],
-  "It follows the app's record, which lists the lost edit": ["app-invitation"],
   "It is part of a rule-change": ["rule", "rule-job"],
   "It is only read from old data": ["device-deletion", "rule-withdrawal"],
-  "Its history keeps the loser": ["deployment", "flag"],
   "It records an act, and is no setting": [
     "backup-deletion",
     "cluster-removal",
     "former-node",
     "machine-decision",
-    "report-url-revocation",
   ],
 };
 

@@ -2,12 +2,23 @@ import { hash } from "node:crypto";
 import { canonicalJson } from "@pi-controller/document";
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
 import { ForgedEdits } from "@pi-controller/feature/testing";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import { createReportUrl, getDevice, getReportUrl, revokeReportUrl } from "./contract/index.ts";
 import { reportRevocations } from "./report-revocations.ts";
 import { keysCollection } from "./report-urls.ts";
 import { DeviceMesh } from "./testing/device-mesh.ts";
+
+describeKind(
+  reportRevocations,
+  async () => {
+    const { mesh } = await DeviceMesh.start({}, { nodes: 2 });
+    const upTo = (upToMs: number) => ({ device: "0".repeat(26), name: "pond", upToMs });
+    return { mesh, specs: [upTo(1), upTo(2), upTo(3)] };
+  },
+  { hasOwnUndo: true },
+);
 
 async function start() {
   const home = await DeviceMesh.start({}, { nodes: 3 });

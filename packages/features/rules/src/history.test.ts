@@ -1,12 +1,30 @@
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describe, expect, it } from "vitest";
 import { deleteRule, disableRule, listRules, ruleResource, updateRule } from "./contract/index.ts";
 import { block, is, set, specNamed, when } from "./testing/sample-rules.ts";
-import { SHED, TestHome } from "./testing/test-home.ts";
+import { HOUSE, SHED, TestHome } from "./testing/test-home.ts";
 
 const { history, undo } = ruleResource.procedures;
 const name = "rule";
 const closed = is("door", "closed");
 const watering = when(closed, set("lamp", "on"), set("pump", "on"));
+
+describeKind(
+  ruleResource,
+  async () => {
+    const mesh = await TestHome.start(undefined, [
+      { name: "a", id: HOUSE },
+      { name: "b", id: SHED },
+    ]);
+    const edit = (output: string) => ({
+      name,
+      action: "update" as const,
+      rule: { body: { ...specNamed(name, when(closed, set(output, "on"))) }, jobGrants: {}, nodes: [HOUSE] },
+    });
+    return { mesh, specs: [edit("lamp"), edit("heater"), edit("pump")] };
+  },
+  { hasOwnUndo: true },
+);
 
 it("shows a rule's revisions as users have entered them", async () => {
   const home = await TestHome.start();

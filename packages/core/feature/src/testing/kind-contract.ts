@@ -31,11 +31,12 @@ const SETTLE_MS = 1_000;
 /**
  * @param options.isFinal for a kind whose resources cannot change, and stay deleted
  * @param options.hasContents for a kind whose backups need contents that the specs only name. Its own tests restore those
+ * @param options.hasOwnUndo for a kind that an undo or a conflict does not simply store again. Its own tests cover those
  */
 export function describeKind<Spec extends object>(
   kind: Pick<ResourceKind<Spec>, "kind" | "nameOf" | "noun">,
   create: () => Promise<KindUnderTest<Spec>>,
-  { hasContents = false, isFinal = false } = {},
+  { hasContents = false, hasOwnUndo = false, isFinal = false } = {},
 ): void {
   async function start() {
     const { mesh, specs } = await create();
@@ -105,8 +106,18 @@ export function describeKind<Spec extends object>(
     });
 
     if (isFinal) describeFinal();
+    else if (hasOwnUndo) describeHistory();
     else describeChanges();
   });
+
+  function describeHistory(): void {
+    it(`lists the revisions of a ${kind.noun} on another node`, async () => {
+      const { mesh, name, run, save, specs, storeAt } = await start();
+      for (const spec of specs) await save("a", spec);
+      const history = await run(historyOf(storeAt("b"), name, mesh.caller({ at: "b" })));
+      expect(history.map(({ spec }) => spec)).toEqual(specs.toReversed());
+    });
+  }
 
   function describeChanges(): void {
     it(`undoes a change of a ${kind.noun} through another node`, async () => {

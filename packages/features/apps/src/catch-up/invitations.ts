@@ -21,7 +21,7 @@ import {
 const mayDeploy = { verb: "create", resource: "apps" } as const;
 
 /** It is in no contract, because it only follows the changes of an app. */
-const appInvitations = defineResource({
+export const appInvitations = defineResource({
   kind: "app-invitations",
   noun: "app invitation",
   limit: 10_000,

@@ -22,7 +22,7 @@ import {
 const mayDeploy = { verb: "create", resource: "apps" } as const;
 
 /** It is in no contract, because only operations change what an app runs. */
-const composeApps = defineResource({
+export const composeApps = defineResource({
   kind: "apps",
   noun: "app",
   limit: 10_000,

@@ -1,12 +1,14 @@
 import { withResources } from "@pi-controller/feature/resources";
 import { TestMesh } from "@pi-controller/feature/testing";
+import { describeKind } from "@pi-controller/feature/testing/kind-contract";
 import { describeResourceContract, type Variant } from "@pi-controller/feature/testing/resource-contract";
 import { describe, expect, it } from "vitest";
+import { appInvitations } from "../catch-up/invitations.ts";
 import { deployApp, getApp, moveApp, startApp, stopApp } from "../contract/index.ts";
 import { manifest } from "../manifest.ts";
 import type { AppSpec } from "../records.ts";
 import { AppMesh, idOf, WIKI, wikiFiles } from "../testing/app-mesh.ts";
-import { AppRegistry } from "./app-registry.ts";
+import { AppRegistry, composeApps } from "./app-registry.ts";
 
 const DRAFT: AppSpec = {
   ...{ name: "wiki", state: "running", previous: null, labels: null, instances: [] },
@@ -17,15 +19,41 @@ const DRAFT: AppSpec = {
   },
 };
 
-describeResourceContract("an app's record", async () => {
+async function meshOfRegistries() {
   const mesh = new TestMesh({
     manifests: [manifest],
     features(context) {
       const registry = new AppRegistry(context, () => expect.unreachable("The app has no labels"));
-      return { apps: withResources([registry.store], { registry }) };
+      return { apps: withResources([registry.store, registry.invitations.store], { registry }) };
     },
   });
   await mesh.add("a", "b", "c");
+  return mesh;
+}
+
+describeKind(
+  composeApps,
+  async () => {
+    const waiting = (waitSeconds: number) => ({ ...DRAFT, waitSeconds });
+    return { mesh: await meshOfRegistries(), specs: [waiting(1), waiting(2), waiting(3)] };
+  },
+  { hasOwnUndo: true },
+);
+
+describeKind(
+  appInvitations,
+  async () => {
+    const invitation = (imagesVersion: number) => ({
+      ...{ name: "wiki", placement: "0".repeat(64), revision: "0".repeat(64), copy: "0".repeat(26) },
+      ...{ nodes: [], excluded: [], imagesVersion, saveData: true, undo: null, isWithdrawn: false },
+    });
+    return { mesh: await meshOfRegistries(), specs: [invitation(1), invitation(2), invitation(3)] };
+  },
+  { hasOwnUndo: true },
+);
+
+describeResourceContract("an app's record", async () => {
+  const mesh = await meshOfRegistries();
   const registryAt = (at: string) => mesh.peer(at).features.apps.registry;
   async function save(at: string, variant: Variant) {
     const change = variant === undefined ? ({ state: "deleted" } as const) : { waitSeconds: variant };

@@ -10,7 +10,7 @@ const mayCreate = { verb: "create", resource: "deployments" } as const;
 const mayDelete = { verb: "delete", resource: "deployments" } as const;
 
 /** It is in no contract, because a revision has to be planned, which the standard procedures cannot do. */
-const deploymentRecords = defineResource({
+export const deploymentRecords = defineResource({
   kind: "deployments",
   noun: "app",
   limit: 10_000,

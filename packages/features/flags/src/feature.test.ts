@@ -111,7 +111,7 @@ describe("flag history", () => {
 
   it("checks an undo in a dry run, and changes nothing", async () => {
     const { mesh, a } = await twoPeers();
-    const dryRun = { ...mesh.caller(), isDryRun: true };
+    const dryRun = { ...mesh.caller(), isDryRun: true } as const;
     await a.call(setFlag, { name, value: 1 });
     await expect(a.call(undoFlag, { name, to: "7" }, dryRun)).rejects.toMatchObject({ code: "NOT_FOUND" });
     await expect(a.call(undoFlag, { name }, dryRun)).rejects.toThrow(DryRunPassed);

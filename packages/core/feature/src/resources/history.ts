@@ -13,6 +13,8 @@ export interface Revision<Spec> extends Pick<Edit, "changedAt" | "changedBy" | "
   readonly spec: Spec | null;
 }
 
+type Fields = Record<string, unknown>;
+
 const MAX_ASKED_NODES = 3;
 const FETCH_TIMEOUT_MS = 2_000;
 
@@ -54,11 +56,14 @@ export async function presentedHistoryOf<Spec extends object>(
   store: ResourceStore<Spec, unknown>,
   name: string,
   call: CallContext,
-): Promise<{ items: Revision<object>[]; initial?: object }> {
+): Promise<{ items: Revision<Fields>[]; initial?: object }> {
   const revisions = await historyOf(store, name, call);
   const initial = revisions.length === 0 ? null : store.present(store.behaviour.initial?.(name));
   return {
-    items: revisions.map((revision) => ({ ...revision, spec: store.present(revision.spec) })),
+    items: revisions.map((revision) => ({
+      ...revision,
+      spec: store.present(revision.spec) as Fields | null,
+    })),
     ...(initial && { initial }),
   };
 }

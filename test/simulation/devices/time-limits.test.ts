@@ -104,3 +104,72 @@ it("writes nothing to the card when a command is repeated after a lost sensor ha
   }
   expect(home.machine().statesFile.writes).toBe(writes);
 });
+
+describe("an output that a standing rule keeps on", () => {
+  async function keptHome(pump: Partial<DeviceSettings> = {}): Promise<Home> {
+    const home = await homeWith(pump);
+    await home.addRule("drain", {
+      while: { device: "air", above: 10 },
+      keep: [{ device: "pump", value: "on" }],
+    });
+    return home;
+  }
+
+  it.each(["power cut", "shutdown"] as const)("has only the rest of its maxOn after a %s", async (how) => {
+    const home = await keptHome();
+    const before = await secondsOn(home, 70);
+    await home.reboot(undefined, how);
+    const total = before + (await secondsOn(home, 150));
+    expect(total).toBeLessThanOrEqual(MAX_ON_SECONDS);
+    expect(total).toBeGreaterThanOrEqual((MAX_ON_SECONDS * 5) / 6);
+  });
+
+  it("trips although power cuts keep interrupting it", async () => {
+    const home = await keptHome({ class: "pump" });
+    for (let cut = 0; cut < 3; cut++) {
+      await home.run(50_000);
+      await home.reboot();
+    }
+    expect(await secondsOn(home, 10)).toBe(0);
+    expect((await home.state("pump")).protection?.trip).toMatchObject({ cause: "time-limit" });
+  });
+
+  it.each(["power cut", "shutdown"] as const)(
+    "stays off after its maxOn and a %s, until the rule begins anew",
+    async (how) => {
+      const home = await keptHome();
+      await home.run(130_000);
+      await home.reboot(undefined, how);
+      expect(await secondsOn(home, 150)).toBe(0);
+      home.setTemperature(5);
+      await home.run(4_000);
+      home.setTemperature(20);
+      expectWholeLimit(await secondsOn(home, 150));
+    },
+  );
+
+  it("has its whole maxOn after a long outage", async () => {
+    const home = await keptHome();
+    await home.run(70_000);
+    await home.reboot(() => home.run(15 * 60_000));
+    expectWholeLimit(await secondsOn(home, 150));
+  });
+
+  it("has its whole maxOn if the rule has ended during a power cut, and begins minutes later", async () => {
+    const home = await keptHome();
+    await home.run(130_000);
+    await home.reboot(async () => home.setTemperature(5));
+    await home.run(150_000);
+    home.setTemperature(20);
+    expectWholeLimit(await secondsOn(home, 150));
+  });
+
+  it("writes nothing to the card in the first sixth of its maxOn", async () => {
+    const home = await keptHome();
+    const { writes } = home.machine().statesFile;
+    await home.run(12_000);
+    home.setTemperature(5);
+    await home.run(6 * 60_000);
+    expect(home.machine().statesFile.writes).toBe(writes);
+  });
+});

@@ -25,7 +25,7 @@ import {
 import { riseDeadlineOf, tripWithoutRise } from "./rise.ts";
 import { changeFeed, fire, loseInput, outputsOf, rejudge, reviewRules, runningRules } from "./rules.ts";
 import { haltSequence, isUnderWay, runFrom, switchSequence } from "./sequences.ts";
-import { enterPhase, followWhile, isDelayDecidable } from "./standing.ts";
+import { enterPhase, followWhile, isDelayDecidable, recallExpired } from "./standing.ts";
 import { type Either, type NodeState, type Output, type RunningRule } from "./state.ts";
 import { checkTimes, nextTimeCheck } from "./time-rules.ts";
 
@@ -57,6 +57,7 @@ export function advance(state: NodeState, toMs: number, either: Either, mayPause
     if (next === undefined) break;
     state.nowMs = Math.max(state.nowMs, next.atMs);
     next.happen();
+    recallExpired(state, either);
     enforceProtections(state);
     noteEffects(state);
     // Most orders of timers that end together lead to the same state.
@@ -249,6 +250,7 @@ function apply(state: NodeState, event: NodeEvent, either: Either): void {
 
 function settle(state: NodeState, either: Either): void {
   reviewRules(state, either);
+  recallExpired(state, either);
   enforceProtections(state);
   noteEffects(state);
 }

@@ -170,6 +170,7 @@ export function becomeReady(state: NodeState, hasMissedStop: boolean, either: Ei
     state.climate.earlierRise = undefined;
   for (const output of outputs) {
     output.mayRestore &&= !hasMissedStop && !isStopped && !(state.mayRecallStop && either());
+    output.expired &&= { ...output.expired, awaited: output.expired.onCard };
     output.switched = { earliestMs: startedAtMs, latestMs: nowMs };
     output.wentOff = { earliestMs: startedAtMs, latestMs: isStopped ? Infinity : nowMs };
   }

@@ -145,8 +145,27 @@ export function keptValueOf({ demands }: NodeState, { name }: Output): "on" | "o
 }
 
 /** Whether the longest time on has ended a switch's demands to be on, until they begin anew. */
-export function setExpired(state: NodeState, { name }: Output, isExpired: boolean): void {
-  state.demands = state.demands.map((each) =>
-    each.device === name && each.value === "on" ? { ...each, isExpired } : each,
-  );
+export function setExpired(state: NodeState, output: Output, isExpired: boolean): void {
+  const isOn = ({ device, value }: NodeState["demands"][number]) => device === output.name && value === "on";
+  state.demands = state.demands.map((each) => (isOn(each) ? { ...each, isExpired } : each));
+  if (!isExpired) return;
+  const { awaited = [], onCard = [] } = output.expired ?? {};
+  const rules = state.demands.filter(isOn).map(({ rule }) => rule);
+  output.expired = { awaited, onCard: [...new Set([...onCard, ...rules])].sort() };
+}
+
+/** A rule's first demand after a start stays ended if the card says so. The model does not know which writes have reached the card. */
+export function recallExpired(state: NodeState, either: Either): void {
+  for (const output of state.phase === "ready" ? state.outputs.values() : []) {
+    const { expired, name } = output;
+    if (expired === undefined || expired.awaited.length === 0) continue;
+    const back = state.demands.filter(
+      ({ device, rule, value }) => device === name && value === "on" && expired.awaited.includes(rule),
+    );
+    state.demands = state.demands.map((each) =>
+      back.includes(each) && either() ? { ...each, isExpired: true } : each,
+    );
+    const awaited = expired.awaited.filter((rule) => back.every((each) => each.rule !== rule));
+    output.expired = { ...expired, awaited };
+  }
 }

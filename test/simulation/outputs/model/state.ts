@@ -115,6 +115,8 @@ export interface Output extends Protected {
   override?: Override | undefined;
   /** The rules whose first demands after a start do not end a resumed override. */
   overruled?: { readonly rules: readonly string[]; readonly untilMs: number } | undefined;
+  /** The rules that may be on the card as having reached its longest time on, and those whose demands have yet to come back. */
+  expired?: { readonly onCard: readonly string[]; readonly awaited: readonly string[] } | undefined;
   /** Its settings at the start. Undefined if it was added, or a person has operated it, since. */
   cardSettings?: SwitchSettings | undefined;
   /** After an old card, until a person operates it. */

@@ -100,6 +100,8 @@ const savedStateSchema = z.object({
   output: savedOutputSchema.optional(),
   /** See `LeftOnNote`. Its data is the output's value, or says that a stop has switched it off. */
   leftOn: storedSnapshotSchema.optional(),
+  /** See `StandingRun`. */
+  standingRun: storedSnapshotSchema.optional(),
   /** The output stays off until a person operates it, because it comes from an old card. */
   isHeld: z.literal(true).optional(),
   trip: deviceTripSchema.optional(),

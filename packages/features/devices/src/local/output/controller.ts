@@ -40,6 +40,7 @@ import { fullValue, isPause, maxOnMsOf, onValueOf, type Position, targetOf } fro
 import { PositionRestorer, PositionSaver, restBeforeStartMs } from "./restart.ts";
 import { ResumedCommands } from "./resumed-commands.ts";
 import type { OutputSnapshot } from "./snapshot.ts";
+import { StandingRun } from "./standing-run.ts";
 import { fingerprintOf, interlockWarningOf, type Outcome, outcomeOf, stateOf } from "./state.ts";
 
 export interface ControllerComponents
@@ -71,6 +72,7 @@ export class OutputController implements Controller {
   readonly #saver: PositionSaver;
   readonly #restorer: PositionRestorer;
   readonly #resumed: ResumedCommands;
+  readonly #standingRun: StandingRun;
   readonly #passes: Passes;
   readonly #timer: SingleTimer;
   #record: DeviceRecord;
@@ -104,6 +106,7 @@ export class OutputController implements Controller {
     const requestPass = (): void => this.#passes.request();
     const distrustCard = (): void => this.distrustCard({ hold: false });
     this.#resumed = new ResumedCommands({ ...output, adoption: this.#adoption, distrustCard, requestPass });
+    this.#standingRun = new StandingRun({ ...output, requestPass });
     this.#passes = new Passes(components, () => this.#pass());
     this.#admission = new Admission({ ...output, passes: this.#passes, facts: () => this.#facts() });
     this.#timer = new SingleTimer(components.clock, requestPass);
@@ -158,6 +161,7 @@ export class OutputController implements Controller {
         this.#pin.held = undefined;
         await this.#passes.run();
         this.#timer.cancel();
+        this.#standingRun.stop();
       },
       caughtUp: () => this.#passes.caughtUp(),
       onPinChange: (change) => this.#onPinChange(change),
@@ -198,10 +202,8 @@ export class OutputController implements Controller {
     const target = targetOf(this.#record, request, this.#pin.position);
     if (actor.type === "rule" && this.#hold.isHeld) {
       if (target === 0) return this.#state;
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        `${this.#components.names.nameOf(this.#record.name)} stays off: ${this.#hold.decision()?.text}`,
-      );
+      const name = this.#components.names.nameOf(this.#record.name);
+      throw new MeshError("FAILED_PRECONDITION", `${name} stays off: ${this.#hold.decision()?.text}`);
     }
     if (actor.type !== "rule" && (this.#pin.held === undefined || this.#pin.outage !== undefined)) {
       // A stop may have been cleared since the last attempt.
@@ -308,6 +310,7 @@ export class OutputController implements Controller {
     this.#pin.position = { ...position, ...cause, value: this.#pin.position.value, timedUntilMs: undefined };
     this.#intent.restore(position);
     this.#resumed.start();
+    this.#standingRun.begin();
   }
 
   #resume(position: Position): void {
@@ -358,11 +361,8 @@ export class OutputController implements Controller {
     const by = { type: "stop" } as const;
     const isFault = this.#pin.outage?.status === "failed";
     if (!isFault) this.#saver.reset();
-    const text = isFault
-      ? OUTAGE_REASONS.failed
-      : this.#hasStalled
-        ? "its node stopped responding"
-        : describeCommand(by).text;
+    const ofStop = this.#hasStalled ? "its node stopped responding" : describeCommand(by).text;
+    const text = isFault ? OUTAGE_REASONS.failed : ofStop;
     this.#intent.commands.interrupt(this.#resting(by, "stop", text));
   }
 
@@ -376,6 +376,7 @@ export class OutputController implements Controller {
     const { commands, thermostat } = this.#intent;
     commands.endOverrides((command) => overrideEndOf(command, thermostat) <= nowMs);
     this.#intent.handOverToRules(nowMs);
+    this.#standingRun.beforePass(nowMs);
     if (isOn(this.#pin.position)) this.#checkTimeLimit(this.#facts(nowMs));
     else this.#intent.endExpired(nowMs);
     if (held.remote !== undefined) this.#adoption.beforePass(held.remote, this.#facts(nowMs));
@@ -426,20 +427,19 @@ export class OutputController implements Controller {
     // Outputs are also stopped for a planned restart, which they should survive. The time of the last stop reveals an emergency.
     const isStopped = outage?.status === "stopped";
     if (!isStopped) this.#saver.update(this.#intent, this.#pin, this.#adoption.settingsForSaving);
+    if (!isStopped) this.#standingRun.afterPass(facts.nowMs);
     if (!isStopped || isEmergencyStop(outage)) this.#adoption.leftOn.update(facts, isStopped);
     if (!isBusy) this.#report(held, facts, isSettled ? next : applied);
   }
 
   #report({ remote }: HeldPin, facts: Facts, decision: Decision): void {
     const { clock, now, report } = this.#components;
+    const warning = interlockWarningOf(this.#record, facts) ?? this.#adoption.warningFor(facts);
     const outcome: Outcome = {
       ...outcomeOf(facts, decision),
       outage: this.#pin.outage,
       protection: this.#protection.view,
-      warning:
-        interlockWarningOf(this.#record, facts) ??
-        this.#adoption.warningFor(facts) ??
-        unattendedWarningOf(this.#record.settings),
+      warning: warning ?? unattendedWarningOf(this.#record.settings),
     };
     const own = stateOf(this.#record, outcome, { monotonicMs: clock.monotonic(), wallMs: now() });
     const shown = remote?.shown(own);

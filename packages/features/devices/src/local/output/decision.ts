@@ -242,14 +242,21 @@ function bySafety({ safety }: Facts, wish: Decision): Decision | undefined {
   return { ...safety, overruled: next !== undefined && isOn(next) ? asOverruled(next) : undefined };
 }
 
+export const AT_TIME_LIMIT: Decision = {
+  value: 0,
+  by: { type: "timer" },
+  source: "time-limit",
+  text: "it reached its time limit",
+};
+
 function byTimeLimit(facts: Facts): Decision | undefined {
   // The maximum on-time keeps counting while an output waits out a dead time after a restart.
   const { isApplied, restores } = facts.command ?? {};
   const position = isApplied === false ? (restores ?? facts.position) : facts.position;
   if (deadlineOf({ ...facts, position }) > facts.nowMs) return undefined;
-  const text = timedEndOf(facts.command) <= facts.nowMs ? "its time ran out" : "it reached its time limit";
+  const text = timedEndOf(facts.command) <= facts.nowMs ? "its time ran out" : AT_TIME_LIMIT.text;
   // A servo returns to 0° instead of going limp.
-  return { value: 0, by: { type: "timer" }, source: "time-limit", text, endsCommands: true };
+  return { ...AT_TIME_LIMIT, text, endsCommands: true };
 }
 
 function byInterlock(

@@ -41,7 +41,7 @@ interface Components extends Pick<DevicesContext, "clock" | "names" | "now"> {
 }
 
 /** How long after a boot a rule may need for its first readings. */
-const REPEAT_WITHIN_MS = 120_000;
+export const REPEAT_WITHIN_MS = 120_000;
 
 type Obstacles = Pick<DeviceProtection, "isTripped" | "lockout" | "view">;
 
@@ -103,9 +103,9 @@ export class Intent {
       commands.end(commands.rest, (each) => timedEndOf(each) <= nowMs);
   }
 
-  /** The output has reached its maximum on-time. @param rest why it stays off */
-  expireStanding(rest: Decision): void {
-    if (this.#standing.expire()) this.commands.rest = rest;
+  /** The output has reached its maximum on-time. @param rest why it stays off @param rules by default, all */
+  expireStanding(rest: Decision, rules?: readonly string[]): void {
+    if (this.#standing.expire(rules)) this.commands.rest = rest;
   }
 
   /** @param position where a toggle or a fade starts from */

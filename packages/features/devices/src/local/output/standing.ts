@@ -48,9 +48,10 @@ export class StandingDemands {
   }
 
   /** Ignores each demand to be on until it begins again. @returns whether there was one */
-  expire(): boolean {
+  expire(rules?: readonly string[]): boolean {
     const before = this.#expired.size;
-    for (const demand of this.#byRule.values()) if (isOn(demand)) this.#expired.add(demand.rule);
+    for (const demand of this.#byRule.values())
+      if (isOn(demand) && rules?.includes(demand.rule) !== false) this.#expired.add(demand.rule);
     return this.#expired.size > before;
   }
 }

@@ -48,7 +48,6 @@ const RELEASED = [
   "jobs",
   "lock-voter",
   "log-forwarding",
-  "lost-history.json",
   "mqtt-connection",
   "node-authority.key",
   "restored.json",

@@ -410,8 +410,7 @@ it("restores covers from a backup at rest, and without a shutter's position", as
   const part = home.feature().backupParts?.[0] as Required<BackupPart>;
   const saved = part.schema.parse(await part.save());
   for (const name of ["shutter", "garage"]) await home.call(deleteDevice, { name });
-  await home.finish(part.restore(saved));
-  await home.finish(part.replaceNode({ ...node, name: "shed", labels: {}, model: null }));
+  for (const task of await part.takeOver(saved)) await home.finish(task.run());
   expect([await pulsesIn(home, 2_000), relays(home), text(home)]).toEqual([0, [], "position unknown"]);
   for (const [name, settings] of Object.entries({ shutter, garage }))
     expect((await home.call(getDevice, { name })).settings).toEqual(settings);

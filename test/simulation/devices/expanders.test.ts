@@ -84,8 +84,7 @@ describe("devices on an I/O expander", () => {
     const part = home.feature().backupParts?.[0] as Required<BackupPart>;
     const saved = part.schema.parse(await part.save());
     await home.call(deleteDevice, { name: "valve" });
-    await home.finish(part.restore(saved));
-    await home.finish(part.replaceNode({ id: nodeIdOf(0), name: "shed", labels: {}, model: null }));
+    for (const task of await part.takeOver(saved)) await home.finish(task.run());
     expect((await home.call(getDevice, { name: "valve" })).settings).toEqual(relay);
   });
 

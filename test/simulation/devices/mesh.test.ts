@@ -208,7 +208,7 @@ describe("a backup", () => {
     expect(await compare()).toEqual([]);
   });
 
-  it("gives a lost node's devices to the machine that replaces it, and keeps those that do not fit", async () => {
+  it("gives a lost node's devices to the machine that replaces it, and refuses those that do not fit", async () => {
     const home = await Home.start();
     const part = partOf(home);
     const lost = (name: string, gpio: number) => ({
@@ -217,11 +217,9 @@ describe("a backup", () => {
       nodeName: "shed",
       settings: { ...relay, gpio },
     });
-    await home.finish(part.restore([lost("lamp", 2), lost("pump", 17)]));
-    expect(await home.names()).toEqual([]);
-    expect(await home.finish(part.replaceNode(lostNode))).toEqual([expect.stringContaining("lamp: GPIO2")]);
-    expect(await part.save()).toMatchObject([{ name: "pump", node: first }, { name: "lamp" }]);
-    await home.finish(part.forgetNode(lostNode));
-    expect(await part.save()).toMatchObject([{ name: "pump" }]);
+    const [lamp, pump] = await part.takeOver([lost("lamp", 2), lost("pump", 17)]);
+    await expect(home.finish(lamp?.run() ?? expect.unreachable())).rejects.toThrow("GPIO2");
+    await home.finish(pump?.run() ?? expect.unreachable());
+    expect(await part.save()).toMatchObject([{ name: "pump", node: first }]);
   });
 });

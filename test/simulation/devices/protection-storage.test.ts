@@ -53,9 +53,7 @@ async function restorePart(home: Home, saved: unknown, name: "devices" | "rules"
 }
 
 async function replaceNode(home: Home, saved: unknown): Promise<void> {
-  await home.finish(home.backupPart("devices").restore(saved));
-  const lost = { id: nodeIdOf(0), name: "shed", labels: {}, model: null };
-  expect(await home.finish(home.backupPart("devices").replaceNode(lost))).toEqual([]);
+  for (const task of await home.backupPart("devices").takeOver(saved)) await home.finish(task.run());
 }
 
 describe.each([

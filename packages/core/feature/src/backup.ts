@@ -12,6 +12,7 @@ import {
 } from "@pi-controller/schema";
 import * as z from "zod";
 import type { NewerCopy } from "./old-card.ts";
+import type { Task } from "./recovery/steps.ts";
 import type { OpenedSecret } from "./secrets/sealed-copy.ts";
 import type { SignedRecord, SignedRecordSource } from "./signatures.ts";
 
@@ -45,15 +46,12 @@ export interface BackupPart<Saved = unknown> {
    */
   restore?(saved: Saved): Promise<void>;
   /**
-   * Gives this machine what `restore` has kept for a lost node, which an admin has chosen it to replace. It must be idempotent.
+   * Lists the tasks that give this machine the objects of a lost node, which an admin has chosen it to replace. Nobody may have logged
+   * in yet. Each task must be idempotent. The backups feature names the parts that have this.
    *
-   * @returns a message for each object that could not be restored; the node then stays listed as lost
+   * @param saved only that node's objects
    */
-  replaceNode?(lost: SavedNode): Promise<readonly string[]>;
-  /** How many objects `restore` has kept for a lost node. */
-  countKeptFor?(lost: SavedNode): number;
-  /** Discards what `restore` has kept for a lost node that will not be replaced. */
-  forgetNode?(lost: SavedNode): Promise<void>;
+  takeOver?(saved: Saved): readonly Task[] | Promise<readonly Task[]>;
   /** Lists how the running mesh differs from the backup, so that a user can restore some or all of it. Changes nothing. */
   compare?(saved: Saved, request: PartRestoreRequest): PartComparison | Promise<PartComparison>;
   /**

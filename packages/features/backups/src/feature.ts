@@ -8,6 +8,7 @@ import { type BackupStorage, backupStorage } from "./backup-storage.ts";
 import { backupWatch } from "./backup-watch.ts";
 import type { ClusterRestores } from "./clusters/cluster-restores.ts";
 import type { Recovery, RecoveryComponents } from "./kit/recovery.ts";
+import { lostFileCopies } from "./lost-files.ts";
 import type { manifest } from "./manifest.ts";
 import { type BackupsOptions, type BackupsPorts, createModules } from "./modules.ts";
 import { oldCardProcedures } from "./old-cards.ts";
@@ -62,6 +63,7 @@ export function backupsFeature(
     services: [
       deleted.deletions,
       afterLoading([schedule.file], schedule),
+      lostFileCopies(context),
       modules.restore,
       afterLoading(finisher.files, finisher),
       targets,

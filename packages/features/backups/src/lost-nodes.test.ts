@@ -1,19 +1,151 @@
+import { generateKeyPairSync, sign } from "node:crypto";
+import type { Feature } from "@pi-controller/feature";
+import type { BackupPart } from "@pi-controller/feature/backup";
 import { waitingStep } from "@pi-controller/feature/recovery";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
+import { MeshError } from "@pi-controller/schema";
 import { expect, it, vi } from "vitest";
+import * as z from "zod";
+import { storeBackupFile } from "./backup-maker.ts";
+import { contentOf } from "./format/mesh-content.ts";
+import { lostFileCopies, prepareLostNodes } from "./lost-files.ts";
 import { LostNodes, type LostNodesComponents } from "./lost-nodes.ts";
 import { manifest } from "./manifest.ts";
-import { lostNodesCollection, lostReservationsCollection } from "./records.ts";
+import { type LostNodeRecord, lostNodesCollection } from "./records.ts";
 import { storeProgress } from "./restoring/progress.ts";
+import { withLostNodes } from "./restoring/unrestored.ts";
 
-const SHED = { id: sampleNodeId(9), name: "shed", labels: {}, model: null };
+const SHED = { id: sampleNodeId(9), name: "shed", labels: { room: "garden" }, model: null };
+const ATTIC = { id: sampleNodeId(8), name: "attic", labels: {}, model: null };
+const RESERVATION = { node: SHED.id, resource: "GPIO17", name: "valve" };
+const DEVICES = [
+  { node: SHED.id, name: "lamp" },
+  { node: SHED.id, name: "pump" },
+  { node: ATTIC.id, name: "fan" },
+];
+const BACKUPS = { schedule: { everyHours: 24, keep: 14 } };
 const PROGRESS = {
   source: { sha256: "0".repeat(64), stolen: false, signature: "" },
   coordinator: null,
   remarks: [],
-  needsKit: false,
 };
+
+/** A restored mesh whose founder has listed shed and attic as lost. The node `pi` takes over. */
+async function restored(leftOut: string[] = []) {
+  const { privateKey, publicKey } = generateKeyPairSync("ed25519");
+  const authority = { sign: (bytes: Uint8Array) => sign(null, bytes, privateKey) };
+  const trust = {
+    view: { authority: Buffer.from(publicKey.export({ format: "jwk" }).x ?? "", "base64url") },
+  };
+  const world = new TestMesh({
+    manifests: [manifest],
+    hasFiles: true,
+    features: (context): { copies: Feature } => ({
+      copies: { services: [lostFileCopies({ ...context, trust: { ...trust, observe: () => () => {} } })] },
+    }),
+  });
+  await world.add("founder", "pi");
+  const contextAt = (name: string) => world.peer(name).contextOf(manifest);
+  const { documents, files, logger } = contextAt("pi");
+  const records = documents.mesh.collection(lostNodesCollection);
+  const put = (record: LostNodeRecord, key: string = record.id) => world.run(records.put(key, record));
+  const content = contentOf({ machines: [SHED, ATTIC], devices: DEVICES }, { ...BACKUPS, leftOut });
+  for (const { record, text } of prepareLostNodes(content, [RESERVATION], authority)) {
+    await world.run(storeBackupFile(contextAt("founder").files, text, new AbortController().signal));
+    await put(record);
+  }
+  const taken: string[] = [];
+  const refused = new Set<string>();
+  const take = async (name: string): Promise<void> => {
+    if (refused.has(name)) throw new MeshError("FAILED_PRECONDITION", "its bus is disabled");
+    taken.push(name);
+  };
+  const part = (name: string): BackupPart<{ name: string }[]> => ({
+    name,
+    description: name,
+    schema: z.array(z.object({ name: z.string() })),
+    save: () => undefined,
+    takeOver: (saved) =>
+      saved.map((each) => ({ key: each.name, title: each.name, run: () => take(each.name) })),
+  });
+  const describeSelf = vi.fn<LostNodesComponents["roster"]["describeSelf"]>();
+  const parts = () => [part("devices"), part("reservations")];
+  const lostNodes = new LostNodes({ ...documents, files, logger, parts, roster: { describeSelf }, trust });
+  const shed = records.get(SHED.id) ?? expect.unreachable();
+  const replace = (name = "shed") => world.run(lostNodes.replaceWithSelf(name, "test"));
+  return { describeSelf, files, lostNodes, mesh: documents.mesh, put, refused, replace, shed, taken, world };
+}
+
+it("gives a successor the name, labels, reservations and devices of its lost node only", async () => {
+  const { describeSelf, lostNodes, replace, taken } = await restored();
+  expect(lostNodes.all()).toMatchObject([{ name: "attic" }, { name: "shed", devices: 2, reservations: 1 }]);
+  expect(await replace()).toEqual({ reservations: 1, problems: [] });
+  expect(describeSelf.mock.lastCall?.[0]).toEqual({ name: "shed", labels: SHED.labels });
+  expect(taken).toEqual(["valve", "lamp", "pump"]);
+  expect(lostNodes.all()).toMatchObject([{ name: "attic" }]);
+});
+
+it.each<[string, (shed: LostNodeRecord, attic: LostNodeRecord) => LostNodeRecord]>([
+  ["name", (shed) => ({ ...shed, name: "barn" })],
+  ["labels", (shed) => ({ ...shed, labels: { trusted: "yes" } })],
+  ["pins and devices", (shed, attic) => ({ ...shed, file: attic.file })],
+])("takes nothing over from a lost node whose %s a member has changed", async (_, forge) => {
+  const { describeSelf, lostNodes, put, replace, shed, taken } = await restored();
+  await put(forge(shed, lostNodes.all()[0] ?? expect.unreachable()));
+  await expect(replace(SHED.id)).rejects.toMatchObject({ code: "NOT_FOUND" });
+  expect([describeSelf.mock.calls, taken]).toEqual([[], []]);
+});
+
+it("does not list a forgotten node whose record a member has copied to another key", async () => {
+  const { lostNodes, put, shed, world } = await restored();
+  await put(shed, "copy");
+  await world.run(lostNodes.forget("shed"));
+  expect(lostNodes.all()).toMatchObject([{ name: "attic" }]);
+});
+
+it("takes nothing over twice if a member lists a replaced node again", async () => {
+  const { describeSelf, put, replace, shed, taken } = await restored();
+  await replace();
+  await put(shed);
+  await replace();
+  expect(taken).toEqual(["valve", "lamp", "pump"]);
+  expect(describeSelf).toHaveBeenCalledOnce();
+});
+
+it("keeps a node listed while one of its devices fails, and then repeats only that device", async () => {
+  const { lostNodes, refused, replace, taken } = await restored();
+  refused.add("lamp");
+  expect((await replace()).problems).toEqual(["lamp: its bus is disabled"]);
+  expect(lostNodes.all()).toHaveLength(2);
+  refused.clear();
+  expect(await replace()).toEqual({ reservations: 0, problems: [] });
+  expect(taken).toEqual(["valve", "pump", "lamp"]);
+});
+
+it("takes over no device if an admin has left one out of new keys", async () => {
+  const { replace, taken } = await restored(["devices/pump"]);
+  await replace();
+  expect(taken).toEqual(["valve"]);
+});
+
+it("lets a machine take over while the founder is down, and then removes the lost node's file", async () => {
+  const { files, replace, shed, taken, world } = await restored();
+  await world.clock.advance(120_000);
+  await world.stop("founder");
+  await replace();
+  expect(taken).toHaveLength(3);
+  await expect.poll(() => files.has(shed.file.sha256)).toBe(false);
+});
+
+it("puts the lost nodes, and their reservations and devices, into a backup", async () => {
+  const { lostNodes, world } = await restored();
+  const moved = { node: sampleNodeId(1), name: "pump" };
+  const content = await world.run(withLostNodes(contentOf({ devices: [moved] }, BACKUPS), lostNodes));
+  expect(content.nodes).toEqual([ATTIC, SHED]);
+  expect(content.reservations).toEqual([RESERVATION]);
+  expect(content.parts["devices"]).toEqual([moved, DEVICES[2], DEVICES[0]]);
+});
 
 it.each([
   ["emergency-stops/*", 0],
@@ -23,23 +155,9 @@ it.each([
   ["emergency-stops/attic", 1],
   ["rules/shed", 1],
 ])("while the step %s is open, the successor of shed makes %i of its reservations", async (step, count) => {
-  const world = new TestMesh({ manifests: [manifest], features: () => ({}) });
-  await world.add("pi");
-  const { documents, logger } = world.peer("pi").contextOf(manifest);
-  const { mesh } = documents;
-  await world.run(mesh.collection(lostNodesCollection).put(SHED.id, SHED));
-  const reservation = { node: SHED.id, resource: "GPIO17" };
-  await world.run(mesh.collection(lostReservationsCollection).put(`${SHED.id}/GPIO17`, reservation));
+  const { lostNodes, mesh, replace, taken, world } = await restored();
   await world.run(storeProgress(mesh, PROGRESS, [waitingStep(step, step)]));
-  const restoreReservation = vi.fn(async () => {});
-  const lostNodes = new LostNodes({
-    mesh,
-    logger,
-    roster: { describeSelf: vi.fn<LostNodesComponents["roster"]["describeSelf"]>() },
-    pins: { restoreReservation },
-    parts: () => [],
-  });
-  await world.run(lostNodes.replaceWithSelf("shed", "test"));
-  expect(restoreReservation).toHaveBeenCalledTimes(count);
-  expect(lostNodes.all()).toHaveLength(1 - count);
+  expect((await replace()).reservations).toBe(count);
+  expect(taken).toHaveLength(3 * count);
+  expect(lostNodes.all()).toHaveLength(2 - count);
 });

@@ -1,13 +1,23 @@
+import { readFile } from "node:fs/promises";
 import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
-import type { BackupPart, SavedNode } from "@pi-controller/feature/backup";
+import type { BackupPart } from "@pi-controller/feature/backup";
+import type { FileStore } from "@pi-controller/files";
 import { procedure } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError, nodeNameSchema } from "@pi-controller/schema";
-import { type LostNode, type ReplacementResult, replaceLostNode } from "./contract/index.ts";
-import type { PinRestores } from "./ports.ts";
-import { lostNodesCollection, lostReservationsCollection, unfinishedRestore } from "./records.ts";
+import { type ReplacementResult, replaceLostNode } from "./contract/index.ts";
+import { type LostParts, lostPartsSchema, TAKEN_OVER } from "./lost-files.ts";
+import {
+  type LostNodeRecord,
+  lostNodesCollection,
+  signedLostNodes,
+  takeoversCollection,
+  unfinishedRestore,
+} from "./records.ts";
 
+/** A user's request has 8 s. */
+const FETCH_TIMEOUT_MS = 6_000;
 /** The id of a restore's step for an emergency stop, in any layer. Its key is a node's name if the stop is of one node. */
 const STOP_STEP = /^(?:earlier-)*emergency-stops\/(?<key>.+)$/;
 const AWAITS_STOP =
@@ -26,8 +36,10 @@ export const takeOverLostNode = procedure({
 
 export interface LostNodesComponents {
   readonly mesh: WritableDocument;
+  readonly own: WritableDocument;
+  readonly files: Pick<FileStore, "fetch">;
+  readonly trust: Parameters<typeof signedLostNodes>[1];
   readonly roster: Pick<FeatureContext["roster"], "describeSelf">;
-  readonly pins: Pick<PinRestores, "restoreReservation">;
   readonly parts: () => readonly BackupPart[];
   readonly logger: Logger;
 }
@@ -40,75 +52,85 @@ export class LostNodes {
     this.#components = components;
   }
 
-  all(): readonly LostNode[] {
-    const { mesh, parts } = this.#components;
-    const reservations = mesh.collection(lostReservationsCollection).all();
-    return mesh
-      .collection(lostNodesCollection)
-      .all()
-      .map((lost) => ({
-        id: lost.id,
-        name: lost.name,
-        ...(lost.displayName === undefined ? {} : { displayName: lost.displayName }),
-        model: lost.model,
-        devices:
-          parts()
-            .find(({ name }) => name === "devices")
-            ?.countKeptFor?.(lost) ?? 0,
-        reservations: reservations.filter(({ node }) => node === lost.id).length,
-      }))
-      .sort((one, other) => (one.name < other.name ? -1 : 1));
+  all(): LostNodeRecord[] {
+    return signedLostNodes(this.#components.mesh, this.#components.trust);
+  }
+
+  /** @throws MeshError UNAVAILABLE if no node that is up has the file */
+  async partsOf({ file, name }: LostNodeRecord): Promise<LostParts> {
+    const signal = AbortSignal.timeout(FETCH_TIMEOUT_MS);
+    const path = await this.#components.files.fetch(file, { signal }).catch((cause: unknown) => {
+      const message = `Could not fetch the reservations and devices of ${name}. Start the node that the mesh was restored on, and try again`;
+      throw new MeshError("UNAVAILABLE", message, { cause });
+    });
+    return lostPartsSchema.parse(JSON.parse(await readFile(path, "utf8")));
   }
 
   /**
-   * Gives this machine a lost node's name, labels, reservations and devices. A reservation that fails, for example because its bus is
-   * disabled, stays listed so that the user can try again. If the restore has yet to bring back an emergency stop that held the
+   * Gives this machine a lost node's name, labels, reservations and devices. If one fails, for example because its bus is
+   * disabled, the node stays listed so that the user can try again. If the restore has yet to bring back an emergency stop that held the
    * node, the machine gets only the name and labels, and the restore does the rest after the stop.
    *
    * @param nameOrId the id is safer, because a hostile member may have taken the same name
-   * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name
+   * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name; as `partsOf`
    */
   async replaceWithSelf(nameOrId: string, correlationId: string): Promise<ReplacementResult> {
-    const { logger, mesh, parts, pins, roster } = this.#components;
+    const { logger, mesh, own, roster } = this.#components;
     const node = this.#get(nameOrId);
-    const { displayName, labels, name } = node;
+    const { displayName, id, labels, name } = node;
+    const open = own.collection(takeoversCollection).get(id)?.open;
+    if (open?.length === 0) {
+      await this.forget(id);
+      return { reservations: 0, problems: [] };
+    }
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.describeSelf(update, { correlationId });
     if (this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
-    const reservations = mesh.collection(lostReservationsCollection);
-    const problems: string[] = [];
-    let made = 0;
-    for (const [id, reservation] of this.#reservationsOf(node)) {
-      try {
-        await pins.restoreReservation(reservation, `restored-${id}`);
-        await reservations.delete(id);
-        made++;
-      } catch (error) {
-        if (!(error instanceof MeshError)) throw error;
-        // A temporary failure that has nothing to do with this pin.
-        if (error.code === "UNAVAILABLE") throw error;
-        problems.push(`${reservation.name ?? reservation.resource}: ${error.message}`);
-      }
-    }
-    for (const part of parts()) problems.push(...((await part.replaceNode?.(node)) ?? []));
-    if (problems.length === 0) await mesh.collection(lostNodesCollection).delete(node.id);
-    else
-      logger.warn(
-        { correlationId, node: name, problems },
-        "Could not recreate some reservations of a lost node",
-      );
-    return { reservations: made, problems };
+    const result = await this.#takeOverObjects(node, open);
+    const { problems } = result;
+    if (problems.length === 0) await mesh.collection(lostNodesCollection).delete(id);
+    else logger.warn({ correlationId, node: name, problems }, "Could not take over all of a lost node");
+    return result;
   }
 
-  /** Discards a lost node and its reservations. @throws MeshError NOT_FOUND */
-  async forget(name: string): Promise<void> {
-    const node = this.#get(name);
-    for (const part of this.#components.parts()) await part.forgetNode?.(node);
-    const ids = this.#reservationsOf(node).map(([id]) => id);
-    await this.#components.mesh.transact((transaction) => {
-      for (const id of ids) transaction.delete(lostReservationsCollection, id);
-      transaction.delete(lostNodesCollection, node.id);
+  /** Discards a lost node with its reservations and devices. @throws MeshError NOT_FOUND */
+  async forget(nameOrId: string): Promise<void> {
+    await this.#components.mesh.collection(lostNodesCollection).delete(this.#get(nameOrId).id);
+  }
+
+  /** @param earlier the ids of the objects that an earlier attempt has left */
+  async #takeOverObjects(node: LostNodeRecord, earlier?: readonly string[]): Promise<ReplacementResult> {
+    const result: ReplacementResult = { reservations: 0, problems: [] };
+    const tasks = (await this.#tasksOf(node)).filter(({ id }) => earlier?.includes(id) ?? true);
+    const open = new Set(tasks.map(({ id }) => id));
+    try {
+      for (const { id, part, task } of tasks) {
+        try {
+          await task.run();
+          open.delete(id);
+          if (part === "reservations") result.reservations++;
+        } catch (error) {
+          // A temporary failure has nothing to do with this object.
+          if (!(error instanceof MeshError) || error.code === "UNAVAILABLE") throw error;
+          result.problems.push(`${task.title}: ${error.message}`);
+        }
+      }
+    } finally {
+      await this.#components.own.collection(takeoversCollection).put(node.id, { open: [...open] });
+    }
+    return result;
+  }
+
+  /** A part that this version cannot read is skipped, which the founding of the mesh has reported. */
+  async #tasksOf(node: LostNodeRecord) {
+    const saved = await this.partsOf(node);
+    const byPart = TAKEN_OVER.map(async (name) => {
+      const part = this.#components.parts().find((each) => each.name === name);
+      const parsed = part?.schema.safeParse(saved[name]);
+      const tasks = parsed?.success ? await part?.takeOver?.(parsed.data) : undefined;
+      return (tasks ?? []).map((task) => ({ id: `${name}/${task.key}`, part: name, task }));
     });
+    return (await Promise.all(byPart)).flat();
   }
 
   #awaitsStop(name: string): boolean {
@@ -118,31 +140,9 @@ export class LostNodes {
       .some((key) => key === name || !nodeNameSchema.safeParse(key).success);
   }
 
-  #get(nameOrId: string): SavedNode {
-    const found = this.#components.mesh
-      .collection(lostNodesCollection)
-      .all()
-      .find(({ id, name }) => name === nameOrId || id === nameOrId);
+  #get(nameOrId: string): LostNodeRecord {
+    const found = this.all().find(({ id, name }) => name === nameOrId || id === nameOrId);
     if (found !== undefined) return found;
     throw new MeshError("NOT_FOUND", `Lost node ${nameOrId} not found`);
   }
-
-  #reservationsOf({ id }: SavedNode) {
-    return this.#components.mesh
-      .collection(lostReservationsCollection)
-      .all()
-      .filter(({ node }) => node === id)
-      .map((reservation) => [lostReservationKey(reservation), reservation] as const);
-  }
-}
-
-/** Unique, because a node has at most one granted reservation per resource. */
-export function lostReservationKey({
-  node,
-  resource,
-}: {
-  readonly node: string;
-  readonly resource: string;
-}): string {
-  return `${node}/${resource}`;
 }

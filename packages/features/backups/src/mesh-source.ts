@@ -13,7 +13,7 @@ export interface MeshSourceComponents {
   readonly signedRecords: () => readonly SignedRecordSource[];
   readonly collectSecrets: (saved: SavedParts) => Promise<MeshContent["secrets"]>;
   /** Adds what a half-restored mesh still waits for. */
-  readonly complete?: (content: MeshContent) => MeshContent;
+  readonly complete?: (content: MeshContent) => Promise<MeshContent>;
 }
 
 /** Reads the current state of the mesh for a backup. */

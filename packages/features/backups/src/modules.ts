@@ -101,6 +101,7 @@ export function createModules(
   const { boardOf, documents, nodes, paths } = context;
   const { signer, trust } = ports;
   const kit = new EmergencyKit({ mesh: documents.mesh, own: documents.own, trust, now: context.now });
+  const lostNodes = new LostNodes({ ...context, ...ports, mesh: documents.mesh, own: documents.own });
   const shared = {
     ...context,
     ...ports,
@@ -113,7 +114,7 @@ export function createModules(
       ...ports,
       collectSecrets: (saved) => collectSecrets({ ...context, parts: ports.parts }, saved),
       timeZone: context.timeZone,
-      complete: (content) => withLostNodes(content, documents.mesh),
+      complete: (content) => withLostNodes(content, lostNodes),
     }),
     sign: (bytes: Uint8Array) => signer.sign(bytes),
     accessDigest: () => accessDigest({ ...ports, kit }),
@@ -128,8 +129,7 @@ export function createModules(
   const deleted = new DeletedBackups({ ...shared, trust: context.trust, verify });
   const directory = new Directory({ ...shared, deleted });
   const schedule = new Schedule({ ...context, meshSync: ports.meshSync });
-  const lostNodes = new LostNodes(shared);
-  const { signedRestore, ...restoring } = restoreModules(context, ports, directory);
+  const { signedRestore, ...restoring } = restoreModules(context, ports, { directory, lostNodes });
   const finisher = new RestoreFinisher({
     ...shared,
     signedRestore,
@@ -195,7 +195,7 @@ export function createModules(
 function restoreModules(
   context: FeatureContext<typeof manifest>,
   ports: BackupsPorts,
-  directory: Directory,
+  modules: Pick<BackupModules, "directory" | "lostNodes">,
 ): Pick<BackupModules, "restore" | "successors" | "unrestored"> & {
   readonly signedRestore: RestoreFinisherComponents["signedRestore"];
 } {
@@ -208,7 +208,7 @@ function restoreModules(
   const isGenuine = (source: RestoreProgress["source"]): boolean =>
     isSigned("restore source", source, trust.view.authority);
   const successors = createSuccessors(context);
-  const components = { ...context, ...ports, directory, isGenuine, mesh, successors };
+  const components = { ...context, ...ports, ...modules, isGenuine, mesh, successors };
   const restore = new LazyService("restore", async () => {
     const module = await import("./restoring/mesh-restore.ts");
     return new module.MeshRestore({ ...components, meshId: trust.view.meshId });
@@ -224,7 +224,7 @@ function restoreModules(
       const { report } = ports.trial;
       if (report === undefined) return hasShare() ? restore.load() : undefined;
       const { trialRestore } = await import("./trial/trial-restore.ts");
-      return trialRestore({ ...ports, ...context }, report);
+      return trialRestore({ ...ports, ...context, ...modules }, report);
     },
   };
 }

@@ -2,7 +2,7 @@ import type { WritableDocument } from "@pi-controller/document";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { memoryState } from "@pi-controller/feature/testing";
 import { silentLogger, systemClock } from "@pi-controller/runtime";
-import { nodeIdSchema } from "@pi-controller/schema";
+import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import * as z from "zod";
 import { manifest } from "./manifest.ts";
@@ -10,6 +10,17 @@ import { moveFormat, type PendingRestore, pendingRestoreFormat, RestoreFinisher 
 import type { SavedStop } from "./ports.ts";
 
 const MESH_ID = "this mesh";
+const FILE = { sha256: "0".repeat(64), bytes: 2 };
+const SHED = {
+  id: sampleNodeId(1),
+  name: "shed",
+  labels: {},
+  model: null,
+  devices: 0,
+  reservations: 0,
+  file: FILE,
+  signature: "",
+};
 
 /** Runs a finisher on a pending restore, for a peer that has the given parts. */
 async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPart[]) {
@@ -19,8 +30,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     mesh: MESH_ID,
     from: { nodes: [], meshName: "home", madeAt: at },
     replaces: null,
-    nodes: [],
-    reservations: [],
+    lost: [{ record: SHED, text: "{}" }],
     clusters: [],
     schedule: { everyHours: 24, keep: 14 },
     kit: { recipient: "age1", createdAt: at, createdBy: "ada", signature: "" },
@@ -31,6 +41,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
   const restoreSettings = vi.fn(async () => {});
   const onKeysReplaced = vi.fn();
   const lostNodes = {
+    all: () => [SHED],
     replaceWithSelf: vi.fn(async () => ({ reservations: 0, problems: [] })),
   };
   const publish = vi.fn(async (_edit: unknown) => {});
@@ -42,6 +53,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     pins: { restoreSettings, activeStop: () => undefined, restoreStop: async () => {} },
     onKeysReplaced,
     lostNodes,
+    files: { add: async () => FILE },
     successors: { publish },
     schedule: { restore: async () => {} },
     signedRestore: async () => undefined,
@@ -112,22 +124,22 @@ it("reports a replacement of the keys, but not an ordinary restore", async () =>
 
 it("restores a moved node's devices only after its emergency stop is cleared", async () => {
   const state = memoryState(manifest);
-  const formerNode = nodeIdSchema.parse("12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA");
   const saved = { by: "ada", reason: "smoke" };
-  await state.open("move", moveFormat).set({ mesh: MESH_ID, formerNode, name: "shed", stop: saved });
+  await state.open("move", moveFormat).set({ mesh: MESH_ID, formerNode: SHED.id, name: "shed", stop: saved });
   let stop: SavedStop | undefined;
   const activeStop = vi.fn(() => stop);
   const restoreStop = async (restored: SavedStop) => {
     stop = restored;
   };
   const replaceWithSelf = vi.fn(async () => ({ reservations: 0, problems: [] }));
-  const mesh = { collection: () => ({ get: () => ({ id: formerNode }) }) };
+  const mesh = { collection: () => ({ get: () => ({}) }) };
   const finisher = new RestoreFinisher({
     mesh: mesh as unknown as WritableDocument,
     source: { describe: () => ({ id: MESH_ID, name: "home" }) },
     parts: () => [],
     pins: { restoreSettings: async () => {}, activeStop, restoreStop },
-    lostNodes: { replaceWithSelf },
+    lostNodes: { all: () => [SHED], replaceWithSelf },
+    files: { add: async () => FILE },
     successors: { publish: async () => {} },
     schedule: { restore: async () => {} },
     signedRestore: async () => undefined,

@@ -6,9 +6,11 @@ import {
   type StateValue,
   stateValue,
 } from "@pi-controller/feature/state";
+import type { FileStore } from "@pi-controller/files";
 import { type Clock, errorMessage, type Logger, type Service, sleep } from "@pi-controller/runtime";
 import { MeshError, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import * as z from "zod";
+import { storeBackupFile } from "./backup-maker.ts";
 import { meshContentSchema, type SavedParts, savedPartsSchema } from "./format/mesh-content.ts";
 import {
   confirmedKitCollection,
@@ -20,16 +22,12 @@ import {
   sealedRootCollection,
   sealedRootSchema,
 } from "./kit/records.ts";
-import { type LostNodes, lostReservationKey } from "./lost-nodes.ts";
+import { preparedLostNodeSchema } from "./lost-files.ts";
+import type { LostNodes } from "./lost-nodes.ts";
 import type { MeshSource } from "./mesh-source.ts";
+import { emptyIfAbsent } from "./migrations/added-lists.ts";
 import type { PinRestores, SavedStop } from "./ports.ts";
-import {
-  lostNodesCollection,
-  lostReservationsCollection,
-  MESH,
-  restorationCollection,
-  restorationSchema,
-} from "./records.ts";
+import { lostNodesCollection, MESH, restorationCollection, restorationSchema } from "./records.ts";
 import { type AdoptOptions, type RestoreSource, restoreSourceSchema } from "./restore-source.ts";
 import type { MeshRestore } from "./restoring/mesh-restore.ts";
 import type { Schedule } from "./schedule.ts";
@@ -50,7 +48,8 @@ const pendingRestoreSchema = z.object({
   replaces: nodeNameSchema.nullable(),
   /** The founding admin's signed edit of that choice. */
   successor: z.unknown().optional(),
-  ...meshContentSchema.pick({ nodes: true, reservations: true, clusters: true }).shape,
+  lost: emptyIfAbsent(z.array(preparedLostNodeSchema)),
+  clusters: meshContentSchema.shape.clusters,
   /** Only after new keys. A restore has them in its sealed content. */
   parts: savedPartsSchema.optional(),
   /** From `firstSchedule`. */
@@ -92,7 +91,8 @@ export interface RestoreFinisherComponents {
   readonly source: Pick<MeshSource, "describe">;
   readonly parts: () => readonly BackupPart[];
   readonly pins: Pick<PinRestores, "activeStop" | "restoreSettings" | "restoreStop">;
-  readonly lostNodes: Pick<LostNodes, "replaceWithSelf">;
+  readonly lostNodes: Pick<LostNodes, "all" | "replaceWithSelf">;
+  readonly files: Pick<FileStore, "add">;
   readonly successors: Pick<Successors["log"], "publish">;
   readonly schedule: Pick<Schedule, "restore">;
   /** Undefined unless this node has a share in a restore that is not over. */
@@ -201,23 +201,21 @@ export class RestoreFinisher implements Service {
       });
     if (mesh.collection(restorationCollection).get(MESH) === undefined)
       throw new MeshError("UNAVAILABLE", "The former mesh's nodes have not arrived yet");
-    const lost = mesh.collection(lostNodesCollection).get(formerNode);
-    if (lost !== undefined) await lostNodes.replaceWithSelf(lost.id, "move");
+    if (lostNodes.all().some(({ id }) => id === formerNode))
+      await lostNodes.replaceWithSelf(formerNode, "move");
     await this.#move.set(undefined);
   }
 
   /** @returns the names of the parts that were skipped */
   async #finish(pending: PendingRestore): Promise<readonly string[]> {
-    const { adopt, lostNodes, mesh, pins, schedule, successors } = this.#components;
+    const { adopt, files, lostNodes, mesh, pins, schedule, successors } = this.#components;
     await pins.restoreSettings(pending.settings);
     const signedRestore = await this.#components.signedRestore();
     const saved = signedRestore?.savedParts() ?? pending.parts ?? {};
     const skippedParts = await this.#restoreParts({ ...saved, clusters: pending.clusters });
+    for (const { text } of pending.lost) await storeBackupFile(files, text, this.#stopped.signal);
     await mesh.transact((transaction) => {
-      for (const node of pending.nodes) transaction.put(lostNodesCollection, node.id, node);
-      for (const reservation of pending.reservations) {
-        transaction.put(lostReservationsCollection, lostReservationKey(reservation), reservation);
-      }
+      for (const { record } of pending.lost) transaction.put(lostNodesCollection, record.id, record);
       if (pending.kit !== undefined) transaction.put(kitCollection, MESH, pending.kit);
       if (pending.confirmedKit !== undefined)
         transaction.put(confirmedKitCollection, MESH, pending.confirmedKit);
@@ -227,8 +225,9 @@ export class RestoreFinisher implements Service {
     await schedule.restore(pending.schedule);
     await successors.publish(pending.successor);
     // A takeover starts outputs, so after an emergency stop it is left to `MeshRestore`, which first signs the stop again.
-    if (pending.replaces !== null && saved[STOPS_PART] === undefined)
-      await lostNodes.replaceWithSelf(pending.replaces, "restore");
+    const replaced = pending.lost.find(({ record }) => record.name === pending.replaces)?.record;
+    if (replaced !== undefined && saved[STOPS_PART] === undefined)
+      await lostNodes.replaceWithSelf(replaced.id, "restore");
     const isCurrent = pending.from.rekeyingNode !== undefined;
     if (pending.source !== undefined)
       await adopt(pending.source, { isCurrent, signal: this.#stopped.signal });

@@ -2,7 +2,6 @@ import type { KnownNodes } from "@pi-controller/feature";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { NodeId } from "@pi-controller/schema";
 import type { ClusterData } from "./clusters/cluster-file.ts";
-import type { SavedReservation } from "./format/mesh-content.ts";
 
 export interface BackupNodes extends KnownNodes {
   /** Undefined until the node has described its board. */
@@ -15,12 +14,10 @@ export interface SavedStop {
   readonly reason: string;
 }
 
-/** Port: the pin data that a backup part cannot restore by itself, because it needs a signature or a replacement node. */
+/** Port: the pin data that a backup part cannot restore by itself, because it comes back before anybody has logged in. */
 export interface PinRestores {
   /** Publishes the quotas and policy that were signed when the mesh was founded. */
   restoreSettings(signed: readonly unknown[]): Promise<void>;
-  /** Makes a reservation again on this node, for its former holder. @throws MeshError if the pin's owner refuses */
-  restoreReservation(reservation: SavedReservation, correlationId: string): Promise<void>;
   /** An emergency stop that holds this node's outputs now. */
   activeStop(): SavedStop | undefined;
   /** Stops this node's outputs. */

@@ -9,13 +9,7 @@ import { takeOverLostNode } from "./lost-nodes.ts";
 import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
-import {
-  lostNodesCollection,
-  MESH,
-  restorationCollection,
-  restoreProgressCollection,
-  unfinishedRestore,
-} from "./records.ts";
+import { MESH, restorationCollection, restoreProgressCollection, unfinishedRestore } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
 import { targetProcedures } from "./targets/procedures.ts";
 import { waitForRecord } from "./wait-for-record.ts";
@@ -88,10 +82,7 @@ function restoreProcedures({
     ),
     implement(contract.dismissRestore, async (_, call) => (await restore.load()).dismiss(call)),
     implement(contract.replaceLostNode, async (request, call) => {
-      const lost = documents.mesh
-        .collection(lostNodesCollection)
-        .all()
-        .find(({ name }) => name === request.lostNode);
+      const lost = lostNodes.all().find(({ name }) => name === request.lostNode);
       // It is signed first, so that nothing changes for a login that cannot sign.
       const choice = await successors.prepare({ name: request.lostNode, node: request.node }, call);
       if (lost !== undefined) await makeWayFor(request.node, lost, call);
@@ -175,7 +166,7 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
       problemOf(backups, schedule, { nowMs: now(), clusters, targets }) ??
       components.targets.removalProblem(),
     targets,
-    lostNodes: [...lostNodes.all()],
+    lostNodes: lostNodes.all().map((record) => contract.lostNodeSchema.parse(record)),
     restoredFrom: documents.mesh.collection(restorationCollection).get(MESH) ?? null,
     ...(hasRestoreStatus(components) && { hasRestoreStatus: true }),
     parts: restorableParts(parts()).map(({ description, name, needsPassword }) => ({

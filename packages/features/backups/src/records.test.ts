@@ -4,7 +4,16 @@ import { manifest } from "./manifest.ts";
 import { isBeingRestored, lostNodesCollection, unrestoredNames } from "./records.ts";
 import { storeProgress } from "./restoring/progress.ts";
 
-const LOST = { id: "lost-node", name: "pi-a", labels: {}, model: null };
+const LOST = {
+  id: "lost-node",
+  name: "pi-a",
+  labels: {},
+  model: null,
+  devices: 0,
+  reservations: 0,
+  file: { sha256: "0".repeat(64), bytes: 1 },
+  signature: "",
+};
 
 async function meshDocument() {
   const mesh = new TestMesh({ manifests: [manifest], features: () => ({}) });

@@ -8,18 +8,20 @@ import {
   timestampSchema,
   ulidSchema,
 } from "@pi-controller/schema";
+import type { TrustView } from "@pi-controller/trust";
 import * as z from "zod";
 import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
 import {
   backupScheduleSchema,
   backupSummarySchema,
+  lostNodeSchema,
   type RestoreStatus,
   restoreStatusSchema,
   targetViewSchema,
   trialSchema,
 } from "./contract/index.ts";
 import { MAX_BACKUP_CHARACTERS } from "./format/backup-file.ts";
-import { savedReservationSchema } from "./format/mesh-content.ts";
+import { isSigned } from "./kit/records.ts";
 import { emptyIfAbsent } from "./migrations/added-lists.ts";
 
 /** The key in collections of the mesh document that hold a single record. */
@@ -141,16 +143,43 @@ export function unrestoredNames(
     .filter((name) => !isForgotten(/^([^:]+):/.exec(name)?.[1]));
 }
 
-/** The original mesh's nodes and their reservations, until machines replace them. */
+/** The authority signs this, because a machine takes over the node's name, labels and file unseen, and drives its outputs. */
+export const lostNodeRecordSchema = savedNodeSchema.extend({
+  ...lostNodeSchema.pick({ devices: true, reservations: true }).shape,
+  /** See `lost-files.ts`. */
+  file: z.object({ sha256: sha256Schema, bytes: z.int().positive() }),
+  signature: z.string().max(200),
+});
+export type LostNodeRecord = z.infer<typeof lostNodeRecordSchema>;
+/** The original mesh's nodes by their ids, until machines replace them. Any member can write here, so act only on `signedLostNodes`. */
 export const lostNodesCollection = defineCollection({
   name: "lost-nodes",
   backup: { part: "machines" },
-  schema: savedNodeSchema,
+  schema: lostNodeRecordSchema,
 });
-export const lostReservationsCollection = defineCollection({
-  name: "lost-reservations",
-  backup: { part: "reservations" },
-  schema: savedReservationSchema,
+
+/** Sorted by name. A copy of a record under another key does not count. */
+export function signedLostNodes(
+  mesh: ReadonlyDocument,
+  trust: { readonly view: Pick<TrustView, "authority"> },
+): LostNodeRecord[] {
+  const records = mesh.collection(lostNodesCollection);
+  return [...new Set(records.all().map(({ id }) => id))]
+    .flatMap((id) => {
+      const record = records.get(id);
+      return record?.id === id && isSigned("lost node", record, trust.view.authority) ? [record] : [];
+    })
+    .sort((one, other) => (one.name < other.name ? -1 : 1));
+}
+
+/**
+ * In a successor's own document, by the lost node's id: the objects that it has yet to take over. The record stays, so that neither
+ * another attempt nor a member that lists the node again brings back what a user has deleted since.
+ */
+export const takeoversCollection = defineCollection({
+  name: "takeovers",
+  backup: { omitted: "transient" },
+  schema: z.object({ open: z.array(z.string()) }),
 });
 
 /** The nodes of the mesh that this one was restored from. While keys are being replaced, those may still be moving over. */

@@ -30,6 +30,7 @@ import { confirmedKit, endingHashOf } from "./kit/changes.ts";
 import { signed } from "./kit/records.ts";
 import { accessNote, lapsedNotes, restoreNotes } from "./kit/restore-notes.ts";
 import { openRoot, sealRoot } from "./kit/sealed-root.ts";
+import { prepareLostNodes } from "./lost-files.ts";
 import { type PendingRestore, pendingRestoreFormat } from "./pending-restore.ts";
 import { MAX_FORMER_NODES } from "./records.ts";
 import { layersOf, restoreContentFormat } from "./restoring/content.ts";
@@ -53,7 +54,7 @@ export interface RestoreMeshComponents {
   readonly preparePins: (
     content: MeshContent,
     founder: Founder,
-  ) => Pick<PendingRestore, "reservations" | "settings"> | undefined;
+  ) => (Pick<MeshContent, "reservations"> & Pick<PendingRestore, "settings">) | undefined;
   /** The state files in the data directory of the new member. */
   readonly state: BackupsState;
   readonly now: () => number;
@@ -133,8 +134,8 @@ export async function restoreMesh(
         },
         replaces,
         successor: replaces && firstEdit(chosenSuccessors, { name: replaces, node: nodeKey.node }, founder),
-        nodes: peersOf(content),
-        ...pins,
+        lost: prepareLostNodes(content, pins.reservations, mesh.authority),
+        settings: pins.settings,
         clusters: content.clusters,
         schedule: firstSchedule(content.backups.schedule, founder),
         ...(await restoredKit(content.backups, { key, nowMs }, mesh.authority)),

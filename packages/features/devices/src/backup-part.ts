@@ -4,7 +4,6 @@ import { devicesCollection, valuesCollection } from "./records.ts";
 import {
   type BackupComponents,
   isOnNewCard,
-  lostDevicesCollection,
   type SavedDevice,
   type StartingOutput,
   savedDeviceSchema,
@@ -34,14 +33,7 @@ export function devicesBackupPart(components: BackupComponents): BackupPart<Save
       const shown = saved.map((device) => ({ ...device, name: components.names.nameOf(device.name) }));
       return [...meterRemarks(shown), ...(isOnNewCard(request) ? readingRemarks(shown) : [])];
     },
-    restore: async (saved) => (await restoring()).keepAsLost(components, saved),
-    replaceNode: async (lost) => (await restoring()).adoptLost(components, lost.id),
-    countKeptFor: (lost) =>
-      components.documents.mesh
-        .collection(lostDevicesCollection)
-        .all()
-        .filter(({ node }) => node === lost.id).length,
-    forgetNode: async (lost) => (await restoring()).forgetLost(components, lost.id),
+    takeOver: async (saved) => (await restoring()).takeOverDevices(components, saved),
     compare: async (saved, request) => (await restoring()).compareDevices(components, saved, request),
     summarize(saved, name) {
       const device = saved.find((each) => each.name === name);

@@ -194,12 +194,6 @@ it("sees no clash with a pin that the restore frees", async () => {
   expect(await planBesideFan({ fan: 18, lamp: 17 })).toEqual(["possible", "possible"]);
 });
 
-it("counts the devices that wait for a lost node", async () => {
-  const part = partOf(await DeviceMesh.start());
-  await part.restore([lamp, { ...lamp, name: "fan", node: "node-id-dead" }]);
-  expect(part.countKeptFor({ id: "node-id-dead" } as Parameters<Part["countKeptFor"]>[0])).toBe(1);
-});
-
 it("summarizes a saved device", async () => {
   const part = partOf(await DeviceMesh.start());
   expect([part.summarize([lamp], "lamp"), part.summarize([lamp], "pump")]).toEqual([

@@ -10,6 +10,7 @@ import {
   type PartComparison,
   type PartRestoreRequest,
 } from "@pi-controller/feature/backup";
+import type { Task } from "@pi-controller/feature/recovery";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "./catalog.ts";
 import type { Belongings } from "./changes/pending-move.ts";
@@ -22,20 +23,17 @@ import { checkWiring, planDevice } from "./local/plan.ts";
 import { createAtOwner, updateAtOwner } from "./owner-procedures.ts";
 import type { Arrival, DeviceRecord, StoredProtection } from "./records.ts";
 import { savedBlocksOn } from "./saved-blocks.ts";
-import { type BackupComponents, lostDevicesCollection, type SavedDevice } from "./saved-device.ts";
+import { type BackupComponents, type SavedDevice } from "./saved-device.ts";
 import { UNKNOWN } from "./states.ts";
 
 /** @returns undefined if there are none */
 export async function devicesToSave(components: BackupComponents): Promise<SavedDevice[] | undefined> {
-  const { documents, local, membership } = components;
+  const { local, membership } = components;
   // A replacement continues counters from there, and should be no further behind than a restore.
   await local.loaded?.publishTotals();
-  const present = (await Promise.all(membership.all().map((node) => devicesOf(components, node))))
+  const saved = (await Promise.all(membership.all().map((node) => devicesOf(components, node))))
     .flat()
     .sort((one, other) => (one.name < other.name ? -1 : 1));
-  // Otherwise the backups of a half-restored mesh would push out the last ones that have these devices.
-  const lost = documents.mesh.collection(lostDevicesCollection).all();
-  const saved = [...present, ...lost.filter(({ name }) => !present.some((each) => each.name === name))];
   return saved.length === 0 ? undefined : saved;
 }
 
@@ -90,52 +88,20 @@ function isPlug({ kind, mqtt }: DeviceSettings): boolean {
   return isOutput(kind) && mqtt !== undefined;
 }
 
-export async function keepAsLost(
-  { documents }: BackupComponents,
-  saved: readonly SavedDevice[],
-): Promise<void> {
-  await documents.mesh.transact((transaction) => {
-    for (const device of saved) transaction.put(lostDevicesCollection, device.name, device);
-  });
-}
-
-/**
- * Creates a lost node's devices on this node, which an admin has chosen to replace it. Outputs begin off.
- *
- * @returns why some of them could not be created; those stay lost, so that the admin can try again
- * @throws MeshError UNAVAILABLE while this node is starting
- */
-export async function adoptLost(components: BackupComponents, node: NodeId): Promise<string[]> {
-  const { catalog, documents, local } = components;
-  const lost = documents.mesh.collection(lostDevicesCollection);
-  const problems: string[] = [];
-  for (const saved of inOrderOfCreation(
-    lost.all().filter((each) => each.node === node),
-    (each) => ({ ...each.settings, name: each.name }),
-  )) {
-    const { name, settings } = saved;
-    try {
-      const devices = await local.load();
-      if (catalog.find(name) === undefined)
-        await devices.editor.create(name, settings, {
+/** Creates a lost node's devices on this node, which an admin has chosen to replace it. Outputs begin off. */
+export function takeOverDevices(components: BackupComponents, all: readonly SavedDevice[]): Task[] {
+  return inOrderOfCreation(all, ({ name, settings }) => ({ ...settings, name })).map((saved) => ({
+    key: saved.name,
+    title: saved.name,
+    async run() {
+      const { editor } = await components.local.load();
+      if (components.catalog.find(saved.name) === undefined)
+        await editor.create(saved.name, saved.settings, {
           by: "a restore",
           ...belongingsOf(components, saved),
         });
-      await lost.delete(name);
-    } catch (error) {
-      if (!(error instanceof MeshError) || error.code === "UNAVAILABLE") throw error;
-      problems.push(`${name}: ${error.message}`);
-    }
-  }
-  return problems;
-}
-
-export async function forgetLost({ documents }: BackupComponents, node: NodeId): Promise<void> {
-  await documents.mesh.transact((transaction) => {
-    for (const device of transaction.all(lostDevicesCollection)) {
-      if (device.node === node) transaction.delete(lostDevicesCollection, device.name);
-    }
-  });
+    },
+  }));
 }
 
 /** The hardware that a device occupies on a node. */

@@ -1,5 +1,4 @@
 import { deviceNameSchema } from "@pi-controller/device-model";
-import { defineCollection } from "@pi-controller/document";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import type { LazyService } from "@pi-controller/feature/lazy-service";
 import { nodeIdSchema } from "@pi-controller/schema";
@@ -24,13 +23,6 @@ export const savedDeviceSchema = z.object({
   ...originalSchema.shape,
 });
 export type SavedDevice = z.infer<typeof savedDeviceSchema>;
-
-/** In the mesh document of a restored mesh, by name: devices that wait for a machine to replace their node. */
-export const lostDevicesCollection = defineCollection({
-  name: "lost-devices",
-  backup: { part: "devices" },
-  schema: savedDeviceSchema,
-});
 
 export const startingOutputSchema = z.object({
   name: deviceNameSchema,

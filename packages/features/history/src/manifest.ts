@@ -26,12 +26,5 @@ export const manifest = defineManifest({
       ifLost: "this node copies the daily values of other nodes again within an hour",
       whenFull: "refuse",
     },
-    /** The history of lost nodes from a restored backup, until machines replace them. */
-    lostHistory: {
-      name: "lost-history.json",
-      backup: { part: "history" },
-      ifLost: "the history of lost nodes has to be restored from the backup again",
-      whenFull: "refuse",
-    },
   },
 });

@@ -6,12 +6,11 @@ import { backupScheduleSchema, kitViewSchema } from "../contract/backup.ts";
 import { withoutRetiredParts } from "../migrations/retired-parts.ts";
 
 /** The fields by which a lost node's reservations are listed. The pins feature defines and validates the others. */
-export const savedReservationSchema = z.looseObject({
+const savedReservationSchema = z.looseObject({
   node: nodeIdSchema,
   resource: z.string().max(64),
   name: z.string().nullish(),
 });
-export type SavedReservation = z.infer<typeof savedReservationSchema>;
 
 /** The data of backup parts, by the part's name. */
 export const savedPartsSchema = z.record(z.string(), z.unknown());

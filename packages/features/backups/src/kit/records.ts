@@ -80,7 +80,8 @@ export const sealedRootCollection = defineCollection({
   schema: sealedRootSchema,
 });
 
-export type Kind = "restore source" | "backup kit" | "pending kit" | "confirmed kit" | "sealed root";
+export type Kind =
+  "restore source" | "lost node" | "backup kit" | "pending kit" | "confirmed kit" | "sealed root";
 
 export function signed<Fields extends object>(
   kind: Kind,

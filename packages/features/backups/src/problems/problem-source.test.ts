@@ -3,11 +3,17 @@ import { TestMesh } from "@pi-controller/feature/testing";
 import { HOUR_MS } from "@pi-controller/schema";
 import { expect, it } from "vitest";
 import type { ListedCluster } from "../clusters/cluster-directory.ts";
-import { ADMINS, type LostNode } from "../contract/index.ts";
+import { ADMINS } from "../contract/index.ts";
 import type { Listed } from "../directory.ts";
 import type { KitState } from "../emergency-kit.ts";
 import { manifest } from "../manifest.ts";
-import { MESH, restorationCollection, type TargetRecord, targetsCollection } from "../records.ts";
+import {
+  type LostNodeRecord,
+  MESH,
+  restorationCollection,
+  type TargetRecord,
+  targetsCollection,
+} from "../records.ts";
 import { storeProgress } from "../restoring/progress.ts";
 import { openTarget } from "../targets/open-target.ts";
 import { TargetStore } from "../targets/target-store.ts";
@@ -151,7 +157,7 @@ it.each<[string, Partial<ProblemComponents>]>([
     { maintenance: { copyFailure: "The disk is full", failure: undefined } },
   ],
   ["a cannot finish its restore", { finisher: { failure: "The disk is full" } }],
-  ["1 node to replace", { lostNodes: { all: () => [{ name: "shed" } as LostNode] } }],
+  ["1 node to replace", { lostNodes: { all: () => [{ name: "shed" } as LostNodeRecord] } }],
 ])("lists “%s”", async (title, changes) => {
   const { problems } = await setUp("b");
   expect(await problems(changes)).toMatchObject([{ title }]);

@@ -5,10 +5,11 @@ import { savedStatements } from "@pi-controller/trust";
 import { type RekeyedMesh, rekeyMesh } from "@pi-controller/trust/rekeying";
 import type { BackupSummary, RekeyRequest, RekeyResult } from "../contract/index.ts";
 import { type About, sealBackup } from "../format/backup-file.ts";
-import { type MeshContent, partsOf, peersOf, wholeParts } from "../format/mesh-content.ts";
+import { type MeshContent, partsOf, wholeParts } from "../format/mesh-content.ts";
 import { newKitKey, pendingKit } from "../kit/changes.ts";
 import { kitText } from "../kit/kit-text.ts";
 import { signed } from "../kit/records.ts";
+import { prepareLostNodes } from "../lost-files.ts";
 import { moveFormat, pendingRestoreFormat } from "../pending-restore.ts";
 import { MAX_FORMER_NODES } from "../records.ts";
 import { rootLabel } from "../root-label.ts";
@@ -122,10 +123,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
   const founder = { node: nodeKey.node, nowMs, sign, userName: admin.name };
   const pins = next.preparePins(content, founder);
   if (pins === undefined) throw new MeshError("DATA_LOSS", "A reservation or quota of this mesh is invalid");
-  const { settings, ...parts } = wholeParts(
-    { ...content.parts, machines: content.nodes, settings: pins.settings },
-    leaveOut,
-  );
+  const { settings } = wholeParts({ settings: pins.settings }, leaveOut);
   await next.state.open("restored", pendingRestoreFormat).set({
     mesh: mesh.meshId,
     from: {
@@ -135,11 +133,10 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
       rekeyingNode: self.name,
     },
     replaces: null,
-    nodes: peersOf(content),
-    reservations: pins.reservations,
+    lost: prepareLostNodes(content, pins.reservations, mesh.authority),
     settings: settings === undefined ? [] : pins.settings,
     clusters: content.clusters,
-    parts,
+    parts: { machines: content.nodes },
     schedule: firstSchedule(schedule, founder),
     // The former kit may be stolen, so backups use this one at once. It gets the authority when it is confirmed.
     kit: signed("backup kit", kit, mesh.authority),

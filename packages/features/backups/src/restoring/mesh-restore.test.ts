@@ -17,7 +17,7 @@ import { newAgeKey } from "../format/age.ts";
 import { openBackup, sealBackup } from "../format/backup-file.ts";
 import { contentOf, type MeshContent, type SavedParts } from "../format/mesh-content.ts";
 import { manifest } from "../manifest.ts";
-import { lostNodesCollection } from "../records.ts";
+import type { LostNodeRecord } from "../records.ts";
 import { chosenSuccessors, createSuccessors, type Successors } from "../successors.ts";
 import { layersOf, restoreContentFormat } from "./content.ts";
 import { MeshRestore } from "./mesh-restore.ts";
@@ -109,6 +109,7 @@ async function found(file: string, { stolen = false } = {}) {
   const layers = (await layersOf(await openBackup(file, kit), kit)).map((layer) => ({ ...layer, secrets }));
   await stored().set({ mesh: MESH_ID, source, layers, remarks: [], token: "token" });
   const objects = new Objects();
+  const lost: LostNodeRecord[] = [];
   const logOut = vi.fn(async () => {});
   const typed = [{ kitKey: kit.identity, password: TEST_PASSWORD }];
   type Backups = Feature & { readonly restore: MeshRestore; readonly successors: Successors };
@@ -120,6 +121,7 @@ async function found(file: string, { stolen = false } = {}) {
       const restore = new MeshRestore({
         ...context,
         successors,
+        lostNodes: { all: () => lost },
         state: memoryState(manifest, card),
         mesh: context.documents.mesh,
         meshId: MESH_ID,
@@ -156,11 +158,7 @@ async function found(file: string, { stolen = false } = {}) {
       restore()
         .status(mesh.caller())
         .remaining.map(({ id }) => id),
-    lose: (name: string) =>
-      mesh
-        .node("pi")
-        .documents.mesh.collection(lostNodesCollection)
-        .put(name, { id: sampleNodeId(name.charCodeAt(3)), name, labels: {}, model: null }),
+    lose: (name: string) => lost.push({ name } as LostNodeRecord),
     choose: (name: string) => mesh.run(successors().save({ name, node: mesh.node("pi").id }, mesh.caller())),
     /** Writes a choice with a signature that no user has made, as any member can. */
     forgeChoice: async (name: string) => {
@@ -203,7 +201,7 @@ it("brings back every part, even if an object needs one of a later part", async 
 
 it("names the nodes to replace first, and calls the steps that have failed without them pending", async () => {
   const { begin, lose, objects, status } = await found(await backupOf(HOUSE));
-  for (const name of ["pi-b", "pi-c"]) await lose(name);
+  for (const name of ["pi-b", "pi-c"]) lose(name);
   objects.refused.add("frost");
   await begin();
   expect(status().remaining.map(({ state }) => state)).toEqual(["waiting", "waiting", "waiting"]);
@@ -214,7 +212,7 @@ it("names the nodes to replace first, and calls the steps that have failed witho
 
 it("gives nothing of a lost node to a member that names itself its successor", async () => {
   const { begin, forgeChoice, lose, objects, status } = await found(await backupOf(HOUSE));
-  await lose("pi-b");
+  lose("pi-b");
   await forgeChoice("pi-b");
   await begin();
   expect(objects.requests.at(-1)?.successorOf(sampleNodeId(7), "pi-b")).toBeUndefined();

@@ -16,7 +16,6 @@ import { type SavedParts, wholeParts } from "../format/mesh-content.ts";
 import type { manifest } from "../manifest.ts";
 import type { RestoreSecrets, TokenLogin, UnattendedRestore } from "../ports.ts";
 import {
-  lostNodesCollection,
   MESH,
   type RestoreProgress,
   restoreProgressCollection,
@@ -47,7 +46,7 @@ export interface MeshRestoreComponents
       FeatureContext<typeof manifest>,
       "clock" | "confirm" | "logger" | "nodes" | "operations" | "state"
     >,
-    Pick<SourceComponents, "parts" | "successors">,
+    Pick<SourceComponents, "lostNodes" | "parts" | "successors">,
     TypedKeyComponents {
   readonly mesh: WritableDocument;
   readonly meshId: string;
@@ -297,7 +296,7 @@ export class MeshRestore implements Service {
   #stateOf(remaining: readonly Step[]): RestoreStatus["state"] {
     if (this.#queued > 0 || this.#stored() !== undefined || this.#isRunningElsewhere()) return "running";
     if (remaining.length === 0) return "done";
-    const lost = this.#components.mesh.collection(lostNodesCollection).all();
+    const lost = this.#components.lostNodes.all();
     return lost.some(({ name }) => chosenSuccessor(this.#components, name) === undefined)
       ? "waiting"
       : "incomplete";

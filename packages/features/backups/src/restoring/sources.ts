@@ -1,5 +1,4 @@
 // The steps of a restore: the lost nodes, and the parts of each layer.
-import type { ReadonlyDocument } from "@pi-controller/document";
 import type { KnownNodes } from "@pi-controller/feature";
 import { type BackupPart, type PartRestoreRequest, restorableParts } from "@pi-controller/feature/backup";
 import {
@@ -18,14 +17,13 @@ import {
 } from "@pi-controller/feature/recovery";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import { LOST_NODE_STEP } from "../contract/index.ts";
-import { takeOverLostNode } from "../lost-nodes.ts";
-import { lostNodesCollection } from "../records.ts";
+import { type LostNodes, takeOverLostNode } from "../lost-nodes.ts";
 import type { Successors } from "../successors.ts";
 import type { Layer } from "./content.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
 export interface SourceComponents {
-  readonly mesh: ReadonlyDocument;
+  readonly lostNodes: Pick<LostNodes, "all">;
   readonly nodes: Pick<KnownNodes, "all">;
   readonly parts: () => readonly BackupPart[];
   readonly successors: Pick<Successors, "find">;
@@ -160,22 +158,19 @@ function lostNodesSource(
   return {
     name: LOST_NODES,
     tasks: () =>
-      components.mesh
-        .collection(lostNodesCollection)
-        .all()
-        .map(({ name }) => {
-          const node = chosenSuccessor(components, name);
-          const advice = `Add a Pi that is wired like it. Then choose Replace on the Backups page, or run: pictl backups replace-node ${name} NODE. To do without it, choose Forget, or run: pictl backups forget-node ${name}`;
-          return {
-            key: name,
-            title: `Replace the node ${name}`,
-            problem: node === undefined ? advice : undefined,
-            async run() {
-              if (node === undefined) return;
-              const { problems } = await calls.call(takeOverLostNode, { lostNode: name, node }, context);
-              if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("; "));
-            },
-          };
-        }),
+      components.lostNodes.all().map(({ name }) => {
+        const node = chosenSuccessor(components, name);
+        const advice = `Add a Pi that is wired like it. Then choose Replace on the Backups page, or run: pictl backups replace-node ${name} NODE. To do without it, choose Forget, or run: pictl backups forget-node ${name}`;
+        return {
+          key: name,
+          title: `Replace the node ${name}`,
+          problem: node === undefined ? advice : undefined,
+          async run() {
+            if (node === undefined) return;
+            const { problems } = await calls.call(takeOverLostNode, { lostNode: name, node }, context);
+            if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("; "));
+          },
+        };
+      }),
   };
 }

@@ -1,17 +1,13 @@
 // What the backups of a half-restored mesh hold besides the mesh itself.
 import { readFile } from "node:fs/promises";
 import type { ReadonlyDocument } from "@pi-controller/document";
-import type { BackupPart } from "@pi-controller/feature/backup";
+import { type BackupPart, savedNodeSchema } from "@pi-controller/feature/backup";
 import * as z from "zod";
 import type { Directory } from "../directory.ts";
 import { MAX_BACKUP_CHARACTERS } from "../format/backup-file.ts";
 import type { MeshContent } from "../format/mesh-content.ts";
-import {
-  lostNodesCollection,
-  lostReservationsCollection,
-  type RestoreProgress,
-  unfinishedRestore,
-} from "../records.ts";
+import type { LostNodes } from "../lost-nodes.ts";
+import { type RestoreProgress, unfinishedRestore } from "../records.ts";
 
 export const UNRESTORED = "unrestored";
 const FETCH_TIMEOUT_MS = 30_000;
@@ -55,19 +51,29 @@ export function unrestoredPart({
   };
 }
 
-/** Adds the nodes that still wait for a machine, with their reservations. */
-export function withLostNodes(content: MeshContent, mesh: ReadonlyDocument): MeshContent {
-  const lost = mesh
-    .collection(lostNodesCollection)
-    .all()
-    .filter(({ name }) => !content.nodes.some((node) => node.name === name));
-  const reservations = mesh
-    .collection(lostReservationsCollection)
-    .all()
-    .filter(({ node }) => lost.some(({ id }) => id === node));
+/**
+ * Adds the nodes that still wait for a machine, with their reservations and devices. Otherwise the backups of a half-restored mesh
+ * would push out the last ones that have those.
+ */
+export async function withLostNodes(
+  content: MeshContent,
+  lostNodes: Pick<LostNodes, "all" | "partsOf">,
+): Promise<MeshContent> {
+  const all = lostNodes.all();
+  const nodes = all.filter(({ name }) => !content.nodes.some((node) => node.name === name));
+  // A backup without a file's objects is better than none.
+  const files = (await Promise.all(all.map((each) => lostNodes.partsOf(each).catch(() => [])))).flat();
+  const reservations = files
+    .flatMap((parts) => parts.reservations as MeshContent["reservations"])
+    .filter(({ node }) => nodes.some(({ id }) => id === node));
+  const present = (content.parts["devices"] ?? []) as readonly { readonly name: string }[];
+  const devices = files
+    .flatMap((parts) => parts.devices)
+    .filter((device) => !present.some(({ name }) => name === device["name"]));
   return {
     ...content,
-    nodes: [...content.nodes, ...lost],
+    nodes: [...content.nodes, ...nodes.map((node) => savedNodeSchema.parse(node))],
     reservations: [...content.reservations, ...reservations],
+    parts: { ...content.parts, ...(devices.length > 0 && { devices: [...present, ...devices] }) },
   };
 }

@@ -4,17 +4,18 @@ import { savedNodeSchema } from "@pi-controller/feature/backup";
 import { outlastingRequest } from "@pi-controller/feature/recovery";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
+import type { LostNodes } from "../lost-nodes.ts";
 import type { manifest } from "../manifest.ts";
 import type { RestoreFinisherComponents } from "../pending-restore.ts";
 import type { TrialOutcome, UnattendedRestore } from "../ports.ts";
-import { lostNodesCollection, lostReservationsCollection } from "../records.ts";
 import { type RestoreContent, restoreContentFormat } from "../restoring/content.ts";
 import { type TryPartsComponents, tryParts } from "./try-parts.ts";
 import { verdictOf } from "./verdict.ts";
 
 interface Components
-  extends Pick<FeatureContext<typeof manifest>, "documents" | "nodes" | "roster" | "state">,
+  extends Pick<FeatureContext<typeof manifest>, "nodes" | "roster" | "state">,
     Omit<TryPartsComponents, "waitingParts"> {
+  readonly lostNodes: Pick<LostNodes, "all" | "partsOf">;
   readonly unattended: UnattendedRestore;
 }
 
@@ -35,7 +36,7 @@ export async function trialRestore(
 }
 
 async function outcomeOf(components: Components, content: RestoreContent | undefined): Promise<TrialOutcome> {
-  const { documents, nodes, roster, unattended } = components;
+  const { lostNodes, nodes, roster, unattended } = components;
   const layer = content?.layers[0];
   if (layer === undefined || content?.token === undefined)
     throw new MeshError("INTERNAL", "The founding of the mesh has left no data to restore");
@@ -44,9 +45,11 @@ async function outcomeOf(components: Components, content: RestoreContent | undef
   const machines = (savedNodeSchema.array().safeParse(layer.parts["machines"]).data ?? []).filter(({ id }) =>
     roster.all().some((node) => node.id === id),
   );
+  const lost = lostNodes.all();
+  const files = await Promise.all(lost.map((each) => lostNodes.partsOf(each)));
   const waitingParts = () => ({
-    machines: [...documents.mesh.collection(lostNodesCollection).all(), ...machines],
-    reservations: documents.mesh.collection(lostReservationsCollection).all(),
+    machines: [...savedNodeSchema.array().parse(lost), ...machines],
+    reservations: files.flatMap(({ reservations }) => reservations),
   });
   const findings = await tryParts({ ...components, waitingParts }, layer.parts, {
     ...unattended.takeSecrets(),

@@ -17,3 +17,16 @@ it("skips nodes that hang or are down, within the request's deadline", async () 
   expect(mesh.clock.monotonic() - startMs).toBeLessThan(REQUEST_MS);
   expect(mesh.problems).toMatchObject([{ level: "warn", fields: { node: "hung" } }]);
 });
+
+it("gives a lost node's history to the machine that replaces it", async () => {
+  const before = await startMesh(["shed"]);
+  await before.seedMeter("shed");
+  const saved = (await before.backupsAt("shed").save()) ?? expect.unreachable();
+
+  const { backupsAt, mesh } = await startMesh(["replacement"]);
+  const part = backupsAt("replacement");
+  for (const task of await part.takeOver(saved)) await mesh.run(task.run());
+  expect(await mesh.run(Promise.resolve(part.save()))).toEqual([
+    { ...saved[0], device: "meter", node: mesh.node("replacement").id, nodeName: "replacement" },
+  ]);
+});

@@ -9,13 +9,11 @@ import type { HandlerComponents } from "../handlers.ts";
 import type { Devices } from "../recording/sources.ts";
 import { countMissingChanges, withChanges } from "./changes.ts";
 import { decodeDays, isKept, type KeptDays, keptDays, saveDays } from "./days.ts";
-import { type LostDaysComponents, removeUnneeded } from "./lost-days.ts";
 import { daysMethod, restoreDays, type SavedHistory, type SavedSeries, TIMEOUT_MS } from "./saved.ts";
 
 export interface MeshDaysComponents
   extends HandlerComponents,
-    LostDaysComponents,
-    Pick<MeshContext, "logger" | "membership"> {
+    Pick<MeshContext, "logger" | "membership" | "network" | "nodes" | "timeZone"> {
   readonly devices: Pick<Devices, "get" | "list">;
 }
 
@@ -42,12 +40,8 @@ export function answerDays(components: MeshDaysComponents, payload: Uint8Array):
   );
 }
 
-/** The daily backup also cleans up after a restore that other nodes have finished. */
 async function ownDays(components: MeshDaysComponents): Promise<SavedSeries[]> {
   const { changes, devices, history, logger, nodes, now } = components;
-  await removeUnneeded(components).catch((error: unknown) =>
-    logger.debug({ error }, "Failed to remove a file"),
-  );
   const days = await saveDays(history, now(), components.timeZone());
   const own = devices.list().filter(({ node }) => node === nodes.self);
   return withChanges(changes, days, own).catch((error: unknown) => {

@@ -5,7 +5,7 @@ import { nodeIdSchema } from "@pi-controller/schema";
 import * as z from "zod";
 import { channelInfoSchema, MAX_CHANNELS } from "../contract/index.ts";
 
-/** For both requests between peers. A user's request to make or restore a backup has 8 s, and must not fail because one node hangs. */
+/** A user's request to make or restore a backup has 8 s, and must not fail because one node hangs. */
 export const TIMEOUT_MS = 5_000;
 
 /** 400 days of 16 bytes, in Base64. */
@@ -55,13 +55,6 @@ export const daysMethod = peerMethod({
   name: "history.days",
   input: z.unknown(),
   output: z.array(savedSeriesSchema),
-});
-
-/** Asks for the daily values of a lost node, at the node that holds them. */
-export const lostDaysMethod = peerMethod({
-  name: "history.lost-days",
-  input: z.object({ node: nodeIdSchema }),
-  output: savedHistorySchema,
 });
 
 export const restoreDays = procedure({

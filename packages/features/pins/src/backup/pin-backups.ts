@@ -3,7 +3,7 @@ import { type BackupPart, joinParts } from "@pi-controller/feature/backup";
 import type { Handover } from "@pi-controller/feature/recovery";
 import type { EmergencyStop, Holder } from "@pi-controller/hardware/schemas";
 import type { CallContext } from "@pi-controller/procedures";
-import { MeshError, type NodeId, parseInput } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import * as z from "zod";
 import { stopsIn } from "../collections.ts";
 import { pinPolicy, pinQuotas } from "../contract/safety.ts";
@@ -38,12 +38,6 @@ export interface PinBackups {
   readonly handovers: () => Promise<readonly Handover[]>;
   /** Publishes the settings that `preparePinRestore` signed. One that a user has set since then is kept. */
   restoreSettings(signed: readonly unknown[]): Promise<void>;
-  /**
-   * Makes a lost node's reservation again on this node, for its former holder.
-   *
-   * @throws MeshError INVALID_ARGUMENT if it is not a saved reservation; otherwise as `GpioUseCases.reserve`
-   */
-  restoreReservation(saved: unknown, correlationId: string): Promise<void>;
   /** An emergency stop that holds this node's outputs now, whether its own or the whole mesh's. */
   readonly activeStop: () => SavedStop | undefined;
   /** Stops this node's outputs in the name of whoever set the saved stop. */
@@ -58,11 +52,6 @@ export function pinBackups(components: PinBackupsComponents): PinBackups {
     async restoreSettings(signed) {
       for (const { log } of [pinLimits.quotaStore, pinLimits.policyStore])
         for (const record of signed) await log.publish(record);
-    },
-    async restoreReservation(saved, correlationId) {
-      const { holder, ...terms } = parseInput(savedReservationSchema, saved, "reservation");
-      const request = { ...terms, node: network.self, waitMs: 0, preempt: false };
-      await useCases.reserve(request, onBehalfOf(holder, correlationId));
     },
     activeStop() {
       const { mesh, nodes } = useCases.stops(onBehalfOf({ userName: "backup", userId: null }, "backup"));
@@ -89,12 +78,35 @@ export function settingsPart(parts: readonly BackupPart[]): BackupPart {
   );
 }
 
-function reservationsPart({ documents, nodes }: PinBackupsComponents): BackupPart<SavedReservation[]> {
+function reservationsPart({
+  documents,
+  network,
+  nodes,
+  useCases,
+}: PinBackupsComponents): BackupPart<SavedReservation[]> {
+  const reserveAgain = async ({ holder, ...terms }: SavedReservation): Promise<void> => {
+    const node = network.self;
+    const isBack = lastingReservations(documents.node(node), node).some(
+      (each) =>
+        each.resource === terms.resource &&
+        each.name === terms.name &&
+        each.holder.userName === holder.userName,
+    );
+    if (isBack) return;
+    const call = onBehalfOf(holder, `restored-${terms.node}/${terms.resource}`);
+    await useCases.reserve({ ...terms, node, waitMs: 0, preempt: false }, call);
+  };
   return {
     name: "reservations",
     description: "Reservations of pins and devices",
     schema: z.array(savedReservationSchema),
     save: () => nodes.all().flatMap((node) => lastingReservations(documents.node(node), node)),
+    takeOver: (saved) =>
+      saved.map((each) => ({
+        key: each.resource,
+        title: each.name ?? each.resource,
+        run: () => reserveAgain(each),
+      })),
   };
 }
 

@@ -1,16 +1,9 @@
 // Node templates with whole peers: what a node does when it returns, and what it does to its owner's devices and rules.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { seededRandom } from "@pi-controller/runtime";
-import type { Template } from "@pi-controller/templates/contract";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { Wires } from "../../../packages/core/hardware/src/gpio/simulated/wires.ts";
-import { type FoundedMesh, foundMesh } from "./bad-days/founding.ts";
-import { Home } from "./bad-days/home.ts";
-import { RealIo } from "./bad-days/real-io.ts";
+import { createOwn, expectNodes, home, inLab, label, labels, save } from "./template-lab.ts";
 
-const labels = { room: "lab" };
 const pump = { name: "pump", kind: "switch", gpio: 17, afterRestart: "on" };
 const lamp = { name: "lamp", kind: "switch", gpio: 22, afterRestart: "on" };
 const heating = [
@@ -21,38 +14,6 @@ const heating = [
 const guard = { name: "guard", kind: "switch", virtual: true };
 const wish = { ...guard, name: "wish" };
 const lock = { name: "lock", while: { device: "guard", is: "off" }, block: ["pump"] };
-
-const io = new RealIo();
-const directory = mkdtempSync(join(tmpdir(), "templates-"));
-let mesh: FoundedMesh;
-let home: Home;
-
-beforeAll(() => io.install());
-afterAll(() => {
-  io.restore();
-  rmSync(directory, { recursive: true, force: true });
-});
-
-async function inLab(story: () => Promise<void>): Promise<void> {
-  mesh ??= await foundMesh(io, directory, 3);
-  home = new Home(io, mesh, { canFill: false });
-  home.entry = home.first;
-  await home.run(async () => {
-    await label(labels);
-    await story();
-  });
-}
-
-const label = (given: object) => home.send(`PATCH nodes/${home.shed.id}?shallow=true`, { labels: given });
-const save = (entries: object) => home.send("PUT node-templates/bench", { labels, prune: true, ...entries });
-const createOwn = (device: object) => home.send("POST devices", { ...device, node: home.shed.id });
-
-function expectNodes(...expected: object[]): Promise<void> {
-  return home.until(async () => {
-    const { items } = await home.send<{ items: Template[] }>("GET node-templates");
-    expect(items.flatMap(({ nodes }) => nodes)).toMatchObject(expected);
-  });
-}
 
 /** @returns the pins that went high at any moment of `work` */
 async function highDuring(work: () => Promise<unknown>): Promise<number[]> {
@@ -365,6 +326,17 @@ it("a node whose label returns takes an edit of the block that the template has 
 
 const setting = (device: string, value: string | number) => ({ type: "set", device, value });
 const whenWished = { type: "change", device: "wish", to: "on" };
+
+it("a template can correct a rule whose input has been deleted", () =>
+  inLab(async () => {
+    const reading = (device: string) => ({ ...lock, while: { device, is: "off" } });
+    await createOwn({ ...guard, name: "gone" });
+    await save({ devices: [pump, guard], rules: [reading("gone")] });
+    await expectNodes({ state: "applied" });
+    await home.send("DELETE devices/gone");
+    await save({ devices: [pump, guard], rules: [reading("guard")] });
+    await expectNodes({ state: "applied" });
+  }));
 
 it("a template's rule runs its sequences, whatever their order", () =>
   inLab(async () => {

@@ -66,7 +66,7 @@ const signatureSchema = z.string().max(8_192);
 
 /** None of it is secret: a signature fits only this text on its nodes, and a grant is useless without that node's key. */
 export const signedRuleSchema = z.object({
-  /** The text of the rule's edit, or else the rule as JSON. Read it with `readSigned`. */
+  /** The text of the rule's edit, or else the rule as JSON. A published one may be compressed; read it with `signedTextOf`. */
   text: z.string().max(MAX_RECORD_LENGTH),
   signature: signatureSchema,
   /** By job: the author's consent that the rule's node may run it. Empty if the text has them. */

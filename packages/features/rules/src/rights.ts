@@ -31,20 +31,6 @@ export function demandEffects(components: Components, requester: Requester, chan
   for (const access of rightsFor(components, requester, change)) demand(requester, access);
 }
 
-/**
- * Checks that a user may renew a rule's signature. That makes them its author, who may end its blocks.
- *
- * @throws MeshError PERMISSION_DENIED
- */
-export function demandTakeOver(
-  components: Components,
-  requester: Requester,
-  { signature, spec }: { readonly signature: string; readonly spec: RuleSpec },
-): void {
-  if (components.evidence.recallIntent(signature).userId === requester.userId) return;
-  for (const access of rightsToChange(spec, components.rights)) demand(requester, access);
-}
-
 /** Whether the user could still delete a rule once the grants that name it or its thermostat have ended. */
 export function mayDeleteWithoutGrants(
   components: Components,

@@ -1,3 +1,4 @@
+import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { fieldError, MeshError } from "@pi-controller/schema";
 import type { ChangedRule, RuleEdit } from "./contract/index.ts";
@@ -19,13 +20,42 @@ const OTHER_FIELDS_LENGTH = 3_500;
 /** For a node among the edit's holders. */
 const HOLDER_LENGTH = 120;
 
+/** For the record's author, time and revision alone. */
+const STAMP_LENGTH = 500;
+/** No JSON begins with it. */
+const PACKED = "deflate:";
+
+/** Compresses a signed text that would not fit into one record with the other fields, as that of a long rule with many quotes or job grants. */
+export function fitted(text: string, others: object): string {
+  const fits = JSON.stringify([text, others]).length + STAMP_LENGTH <= MAX_RECORD_LENGTH;
+  return fits ? text : packed(text);
+}
+
+/** The inverse of `fitted`. Any member can write the text, so one that is malformed or too long becomes empty. */
+export function unpacked(text: string): string {
+  if (!text.startsWith(PACKED)) return text;
+  try {
+    const bytes = Buffer.from(text.slice(PACKED.length), "base64");
+    return inflateRawSync(bytes, { maxOutputLength: 3 * MAX_RECORD_LENGTH }).toString();
+  } catch {
+    return "";
+  }
+}
+
+function packed(text: string): string {
+  return PACKED + deflateRawSync(text).toString("base64");
+}
+
 /** @throws MeshError INVALID_ARGUMENT if the rule is too long for a record of the document */
 export function requirePublishable(rule: ChangedRule): void {
   const refusal = (reason: string) => fieldError("Invalid rule", "actions", `must be shorter: ${reason}`);
   const { length } = JSON.stringify(rule.body);
   if (length > MAX_RULE_LENGTH) throw refusal(`a rule can have ${MAX_RULE_LENGTH} characters as JSON`);
-  const editLength = JSON.stringify(JSON.stringify(rule)).length + rule.nodes.length * HOLDER_LENGTH;
-  if (length + editLength + OTHER_FIELDS_LENGTH > MAX_RECORD_LENGTH)
+  const text = JSON.stringify(rule);
+  const room = MAX_RECORD_LENGTH - OTHER_FIELDS_LENGTH - rule.nodes.length * HOLDER_LENGTH;
+  const editLength = JSON.stringify(text).length;
+  // The mesh document has the edit alone, and uncompressed.
+  if (editLength > room || (length + editLength > room && length + packed(text).length > room))
     throw refusal("it runs too many different jobs, or its texts have too many quotes");
 }
 

@@ -24,6 +24,7 @@ import type { LocalRules } from "./node/local-rules.ts";
 import type { RuleSignaturesContext, RulesPorts } from "./ports.ts";
 import { intendedOf, isSettledAt, type RuleState } from "./progress.ts";
 import { type PlacedRule, publishedAt, publishedRules, REPORTS, withoutPlacement } from "./published.ts";
+import { unpacked } from "./room.ts";
 import { signedChanges } from "./signed-changes.ts";
 
 type Components = ResourceContext &
@@ -117,7 +118,8 @@ export class RuleChanges implements Service {
     const copies = publishedRules(this.#components).filter(({ spec }) => (name ?? spec.name) === spec.name);
     return copies.map((copy) => {
       const record = this.store.latestOf(copy.spec.name)?.record;
-      const isAccepted = record !== undefined && "text" in record && record.text === copy.signed?.text;
+      const isAccepted =
+        record !== undefined && "text" in record && record.text === unpacked(copy.signed?.text ?? "");
       return isAccepted ? { ...copy, signed: { ...record, jobGrants: {} } } : copy;
     });
   }

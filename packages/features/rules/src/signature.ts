@@ -6,6 +6,7 @@ import { specOfChange } from "./change.ts";
 import { type RuleRights, rightsToRun, ruleResource } from "./contract/index.ts";
 import { digestOfText } from "./migrations/text-signatures.ts";
 import { type PlacedRule, type PlacedSpec, placedSpecSchema, type SignedRule } from "./published.ts";
+import { unpacked } from "./room.ts";
 import { leadOf } from "./shares.ts";
 
 export interface SignedText extends SignedRule {
@@ -32,13 +33,18 @@ export function readSigned(signed: SignedRule, node: NodeId): SignedText | undef
   const nodes = rule?.nodes ?? spec?.placement?.shares.map((share) => share.node);
   if (spec === undefined || nodes?.includes(node) === false) return undefined;
   const digest = edit?.digest ?? digestOfText(leadOf(spec, node), signed.text);
-  const jobGrants = leadOf(spec, node) === node ? (rule ?? signed).jobGrants : {};
-  return { ...signed, digest, authorName: edit?.changedBy, jobGrants, spec };
+  return { ...signed, digest, authorName: edit?.changedBy, spec };
+}
+
+/** By job. An edit has them in its text. */
+export function grantsIn(signed: SignedRule): Readonly<Record<string, string>> {
+  const edit = editIn(signed);
+  return (edit ? ruleResource.spec.safeParse(edit.content).data?.rule : signed)?.jobGrants ?? {};
 }
 
 /** Like `readSigned`, for a published rule. Any member can write to that copy. */
 export function signedTextOf({ node, signed, spec }: PlacedRule): SignedText | undefined {
-  const read = signed && readSigned(signed, node);
+  const read = signed && readSigned({ ...signed, text: unpacked(signed.text) }, node);
   return read?.spec.name === spec.name ? read : undefined;
 }
 

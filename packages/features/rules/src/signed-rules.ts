@@ -10,7 +10,7 @@ import type { Registry } from "./registry.ts";
 import { demandEffects } from "./rights.ts";
 import type { RuleChanges } from "./rule-changes.ts";
 import { leadOf } from "./shares.ts";
-import { claimOf, type SignedText, signedTextOf } from "./signature.ts";
+import { claimOf, grantsIn, type SignedText, signedTextOf } from "./signature.ts";
 
 /** A rule's node keeps running it despite any other problem, because it has verified the signature when the rule was saved. */
 const SUSPENDING: readonly (SignatureProblem | undefined)[] = ["user-removed", "right-lost"];
@@ -94,9 +94,10 @@ export class SignedRules {
   }
 
   /** By job. */
-  #grantsOf({ jobGrants, node, spec }: Entry): Map<string, Signed> {
+  #grantsOf(entry: Entry): Map<string, Signed> {
+    const { node, spec } = entry;
     const { jobs, rights } = this.#components;
-    const grants = Object.entries(jobGrants).filter(([job]) =>
+    const grants = Object.entries(grantsIn(entry)).filter(([job]) =>
       spec.actions?.some((action) => action.type === "job" && action.job === job),
     );
     return new Map(

@@ -13,8 +13,10 @@ import {
   ruleWithTimeZone,
   timeZoneOfRule,
 } from "./contract/index.ts";
+import type { Submission } from "./messages.ts";
 import type { LocalRules } from "./node/local-rules.ts";
 import type { RulesComponents } from "./ports.ts";
+import { currentSpec } from "./published.ts";
 import { renameInRule } from "./renaming.ts";
 import { demandEffects, deviceOfRule } from "./rights.ts";
 import { checkJobs } from "./signing.ts";
@@ -133,7 +135,9 @@ export class TemplateRules {
     const held = rules.held(name);
     // A rule that a user has edited has that user's signature.
     if (held?.template !== author.template || held.signature === author.signature) return;
-    await rules.renew(this.#submissionOf(held.spec, author), author);
+    const { followsZone } = held;
+    const submission = this.#submissionOf(currentSpec(held, this.#components.timeZone()), author);
+    await rules.replace({ ...submission, followsZone, isRenewal: true }, author);
   }
 
   async rename(name: string, renamings: readonly Renaming[], author: Author): Promise<void> {
@@ -174,7 +178,7 @@ export class TemplateRules {
     });
   }
 
-  #submissionOf(spec: RuleSpec, { signature }: Author): Parameters<LocalRules["renew"]>[0] {
+  #submissionOf(spec: RuleSpec, { signature }: Author): Submission {
     return {
       node: this.#components.nodes.self,
       name: spec.name,

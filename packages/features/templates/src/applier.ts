@@ -72,7 +72,9 @@ export class Applier {
     // After a crash, the template may have gone back to what it was.
     for (const kind of ["devices", "rules"] as const) forget(made[kind], outdated(made[kind], plan[kind]));
     await store();
-    if (isSignedAnew) for (const name of made.rules.keys()) await rules.renew(name, await author());
+    // A rule that is no longer valid cannot be renewed, but the steps below may correct it.
+    for (const name of isSignedAnew ? made.rules.keys() : [])
+      await rules.renew(name, await author()).catch(() => undefined);
     await this.#renameInRules();
     const removedRules = removed(made.rules, plan.rules);
     const disabled = plan.rules.filter(({ isEnabled }) => !isEnabled);
@@ -85,6 +87,7 @@ export class Applier {
       if (!onlyStops && !adoptedRules.has(name)) await rules.delete(name, await author());
       made.rules.delete(name);
     }
+    if (isSignedAnew) for (const name of made.rules.keys()) await rules.renew(name, await author());
     return this.#edited(plan);
   }
 

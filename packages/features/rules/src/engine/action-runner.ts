@@ -12,6 +12,7 @@ import {
   WEEK_SECONDS,
 } from "../contract/index.ts";
 import type { StoredRule } from "../node/rule-file.ts";
+import { grantsIn } from "../signature.ts";
 import type { ConditionTracker } from "./condition-tracker.ts";
 import type { LoopGuard } from "./loop-guard.ts";
 import type { Occasion } from "./occasion.ts";
@@ -210,8 +211,8 @@ export class ActionRunner {
     await caughtUp;
     if (this.#record.isOutdated === true) return;
     try {
-      const { jobGrants, template } = this.#record;
-      const grant = template === undefined ? jobGrants[job] : await grantOfTemplate?.(template);
+      const { template } = this.#record;
+      const grant = template === undefined ? grantsIn(this.#record)[job] : await grantOfTemplate?.(template);
       await jobs.run(job, grant ?? "");
       onVerdict(`job ${job}`, undefined);
     } catch (error) {

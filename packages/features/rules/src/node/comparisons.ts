@@ -21,10 +21,6 @@ export function behavesAlike(before: StoredRule["spec"], after: StoredRule["spec
   return behaviourOf(before) === behaviourOf(after);
 }
 
-export function isSameRule(one: StoredRule["spec"], other: StoredRule["spec"]): boolean {
-  return canonicalJson(withOnStale(one)) === canonicalJson(withOnStale(other));
-}
-
 /** Suspends the enabled rules of an old card that the newer copy lacks, or has in another version. */
 export function markOutdated(records: readonly StoredRule[], copy: NewerCopy): void {
   const confirmed = new Set(copy.all(rulesCollection).map(({ spec }) => canonicalJson(withOnStale(spec))));

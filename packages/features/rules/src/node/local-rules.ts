@@ -22,17 +22,17 @@ import { followWithdrawals } from "../migrations/withdrawal-follower.ts";
 import type { RulesComponents } from "../ports.ts";
 import { OwnRuleProblems } from "../problems/own-rules.ts";
 import { type PublishedRule, rulesCollection } from "../published.ts";
-import { demandEffects, demandTakeOver } from "../rights.ts";
+import { demandEffects } from "../rights.ts";
 import { leadOf } from "../shares.ts";
 import { admitRule, amendedFields, newStamp, specsInMesh } from "./admit-rule.ts";
 import { RuleAlarms } from "./alarms.ts";
 import { AnnouncedRestarts } from "./announced-restarts.ts";
-import { appliedIn, isSameRule, markOutdated, thermostatsFirst } from "./comparisons.ts";
+import { appliedIn, markOutdated, thermostatsFirst } from "./comparisons.ts";
 import { LocalRule, sequenceCode } from "./local-rule.ts";
 import type { LostRules } from "./lost-rules.ts";
 import { publishRule, type RuleFile, type StoredRule } from "./rule-file.ts";
 import { nodeBudget } from "./snapshot-keeper.ts";
-import { type Submitter, verifySubmission } from "./verify-submission.ts";
+import type { Submitter } from "./verify-submission.ts";
 
 export { repairRules } from "./repair.ts";
 export { rulesFormat } from "./rule-file.ts";
@@ -233,31 +233,14 @@ export class LocalRules implements Service {
       if (rule === undefined || amended === undefined) return this.#replacement(record);
       const { item, start } = this.#amendment(rule, amended);
       const startAsSaved = (): Promise<LocalRule> => {
-        // The record stays, but a newer copy must now judge it like one that was just saved.
-        this.#fromCard.delete(rule.record);
+        // The record stays, but a newer copy must now judge it like one that was just saved. A template's renewal confirms nothing.
+        if (isRenewal !== true || changeDigest !== undefined) this.#fromCard.delete(rule.record);
         this.#changeDigests.set(rule.record, changeDigest);
         return start();
       };
       return { item, start: startAsSaved };
     });
     return saved.then(savedAs);
-  }
-
-  /**
-   * Replaces the signature and author of a template's rule, and nothing else: a running rule does not fire again, and one that the loop
-   * guard or an old card has suspended stays suspended. Does nothing if the rule differs from the signed one.
-   *
-   * @throws MeshError NOT_FOUND, PERMISSION_DENIED, UNAUTHENTICATED, UNAVAILABLE
-   */
-  renew(submission: Submission, call: Caller): Promise<Saved> {
-    return this.#changes.run(async () => {
-      call.beginChange?.();
-      const rule = this.#existing(submission.name);
-      const { record } = rule;
-      const { spec, ...signed } = await verifySubmission(this.#components, submission, call);
-      demandTakeOver(this.#components, call.requester, record);
-      return isSameRule(spec, record.spec) ? this.#commitAlone(this.#amendment(rule, signed)) : savedAs(rule);
-    });
   }
 
   disable(name: string, call: Caller): Promise<Saved> {

@@ -6,7 +6,7 @@ import { outcomeSchema } from "../contract/index.ts";
 import { pausedSchema } from "../engine/pauses.ts";
 import { isUnmigrated } from "../migrations/old-copies.ts";
 import { type PublishedRule, ruleRecordSchema } from "../published.ts";
-import { editIn } from "../signature.ts";
+import { fitted } from "../room.ts";
 
 const timeMsSchema = z.int().min(0).max(Date.UTC(9999, 0));
 
@@ -14,6 +14,7 @@ export const storedRuleSchema = ruleRecordSchema.extend({
   /** The text that `signature` covers. */
   text: z.string(),
   signature: z.string(),
+  /** Empty if the text has them. Read them with `grantsIn`. */
   jobGrants: z.record(z.string(), z.string()),
   /** The meanings of its devices when it was saved or, if those are not known, when they were first seen. */
   meanings: z.record(z.string(), z.string()).optional(),
@@ -54,10 +55,9 @@ function publicationOf(record: StoredRule): PublishedRule {
     text,
     updatedAt,
   } = record;
-  const hasGrantsTwice = Object.keys(jobGrants).length > 0 && editIn(record) !== undefined;
   // Enabling a rule signs it again, so the signatures of a disabled one do not matter.
   const signed = spec.enabled &&
-    template === undefined && { text, signature, jobGrants: hasGrantsTwice ? {} : jobGrants };
+    template === undefined && { text: fitted(text, { jobGrants, signature, spec }), signature, jobGrants };
   return {
     author,
     revision,

@@ -374,12 +374,6 @@ it("a template's rule sets its thermostat", () =>
     );
   }));
 
-it("a template with a device that runs a command is refused with the advice to add that device on each node", () =>
-  inLab(async () => {
-    const load = { name: "load", kind: "sensor", source: "command", command: "uptime" };
-    await expect(save({ devices: [load] })).rejects.toThrow(/signed for one node.*Add/);
-  }));
-
 const plug = { name: "plug", kind: "switch", mqtt: { tasmota: "{node}_plug" } };
 
 it("a template gives each node its own output on MQTT, and all of them one input", () =>

@@ -2,7 +2,7 @@ import { type Device, listDevices } from "@pi-controller/devices/contract";
 import { listRules, type Rule, specOf } from "@pi-controller/rules/contract";
 import { type Labels, toLabelValue } from "@pi-controller/schema";
 import * as contract from "@pi-controller/templates/contract";
-import { droppedEntries, type Entry, jobsOf, type Template } from "@pi-controller/templates/contract";
+import { droppedEntries, type Entry, needsJobNodes, type Template } from "@pi-controller/templates/contract";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Button } from "../components/button.tsx";
@@ -56,7 +56,7 @@ export const templateResource = resourceOf({
           <Targets labels={labels} template={template} />
           <EntryList legend="Devices" entries={draft.devices} onChange={(devices) => change({ devices })} />
           <EntryList legend="Rules" entries={draft.rules} onChange={(rules) => change({ rules })} />
-          {jobsOf(entries).length + jobNodes.length > 0 && (
+          {(needsJobNodes(entries) || jobNodes.length > 0) && (
             <JobNodes labels={labels} chosen={jobNodes} onChange={(jobNodes) => change({ jobNodes })} />
           )}
           {prune && <p class="notice">Saving deletes {removed.join(", ")} on every node of this template.</p>}
@@ -111,7 +111,7 @@ function JobNodes({ chosen, labels, onChange }: JobNodesProperties) {
   const nodes = useNodes().filter((node) => hasLabels(node.labels, labels) || chosen.includes(node.id));
   return (
     <fieldset class="stack">
-      <legend>Nodes that may trigger its jobs (jobNodes)</legend>
+      <legend>Nodes that may trigger its jobs and run its commands (jobNodes)</legend>
       {nodes.map(({ id, name }) => (
         <Checkbox key={id} value={chosen.includes(id)} onChange={() => onChange([...toggledIn(chosen, id)])}>
           {name}

@@ -70,7 +70,7 @@ export async function templateEffects(
     const denied = nodes.filter(({ id, name }) => future.includes(name) && isDeniedJobs(spec, id));
     if (denied.length > 0)
       lines.push(
-        `Warning: the rules of template ${spec.name} cannot trigger jobs on ${denied.map(({ name }) => name).join(", ")}. Check those nodes, and add them to its jobNodes.`,
+        `Warning: template ${spec.name} cannot run its jobs or commands on ${denied.map(({ name }) => name).join(", ")}. Check those nodes, and add them to its jobNodes.`,
       );
     const leaving = followers.map(({ name }) => name).filter((name) => !future.includes(name));
     if (leaving.length > 0)

@@ -32,7 +32,9 @@ function createLab(refusal?: MeshError) {
     ...spec,
     nodes: nodes.map(({ id, name }) => {
       const named = (kind: "devices" | "rules") => (spec[kind] ?? []).map((each) => `${name}-${each.name}`);
-      const denial = isDeniedJobs({ ...spec, rules: spec.rules ?? [] }, id) && { problem: DENIED_JOBS };
+      const denial = isDeniedJobs({ ...spec, devices: spec.devices ?? [], rules: spec.rules ?? [] }, id) && {
+        problem: DENIED_JOBS,
+      };
       return {
         node: id,
         name,
@@ -155,7 +157,7 @@ ${JOBS}`;
 
   it("gets a warning in the plan about each node that its jobNodes leave out", async () => {
     expect(await planOf(COPYING)).toContain(
-      "Warning: the rules of template bench cannot trigger jobs on pi-b.",
+      "Warning: template bench cannot run its jobs or commands on pi-b.",
     );
   });
 

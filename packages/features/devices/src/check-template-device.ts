@@ -25,11 +25,6 @@ export function checkTemplateDevice(settings: Entry, entries: readonly Entry[]):
   const isRegulated = entries.flatMap(sidesOf).some(({ output }) => output === settings.name);
   if (lacksTimer(settings) && failsSafe(settings, { isRegulated }))
     throw invalid("mqtt.timer", timerRefusalOf(settings.name));
-  if (settings.source === "command")
-    throw invalid(
-      "source",
-      "a command must be signed for one node, so a template cannot have it. Add the device to each node, or give a sensor source: api and report its values from a job",
-    );
   const foreign = (["output", "heat", "cool"] as const).find(
     (field) => settings[field] !== undefined && !entries.some(({ name }) => name === settings[field]),
   );

@@ -25,6 +25,7 @@ import type {
   Feed,
   ProcedureDefinition,
   Procedures,
+  Requester,
 } from "@pi-controller/procedures";
 import type { NodeClock, Unsubscribe } from "@pi-controller/runtime";
 import type { Access, ErrorCode, MeshEvent, NodeId } from "@pi-controller/schema";
@@ -158,6 +159,19 @@ export interface SensorCommands {
   ): Promise<() => Promise<unknown>>;
   /** The results of a command on this node. It never starts one. */
   follow(command: SensorCommand, signal: AbortSignal): AsyncIterable<CommandResult>;
+  /** Without it, node templates cannot have commands. */
+  readonly templates?: {
+    /** @throws MeshError INVALID_ARGUMENT; PERMISSION_DENIED unless the user may run it */
+    check(command: SensorCommand, requester: Requester): unknown;
+    /** Runs the `wanted` commands under the template's signature, leaves the `kept` ones as they are, and ends its others. */
+    run(services: {
+      readonly template: string;
+      readonly signature: string;
+      readonly signer: () => Promise<Requester>;
+      readonly wanted: readonly SensorCommand[];
+      readonly kept: readonly SensorCommand[];
+    }): Promise<void>;
+  };
 }
 
 export interface ReportUrlPorts extends Pick<MeshContext, "signer"> {

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { DeviceInfo, Renaming } from "@pi-controller/device-model";
 import { canonicalJson } from "@pi-controller/document";
 import { demand, type Requester } from "@pi-controller/procedures";
-import { inEntry, parseInput } from "@pi-controller/schema";
+import { inEntry, MeshError, parseInput } from "@pi-controller/schema";
 import type { DeviceCatalog } from "./catalog.ts";
 import { checkTemplateDevice } from "./check-template-device.ts";
 import {
@@ -17,19 +17,21 @@ import {
 import { inOrderOfCreation } from "./creation-order.ts";
 import { demandEffects } from "./demand-effects.ts";
 import { infoOf } from "./device-info.ts";
+import { invalid } from "./kinds/kind.ts";
 import { sequencePlan } from "./kinds/sequence.ts";
 import { checkInterlockAmong } from "./local/check-interlock.ts";
 import { loadCodeFor } from "./local/lazy-code.ts";
 import type { LocalDevices } from "./local/local-devices.ts";
 import { checkWiring, planDevice } from "./local/plan.ts";
 import { withNodeName } from "./node-topics.ts";
-import type { DevicesContext, DevicesPorts } from "./ports.ts";
+import type { DevicesContext, DevicesPorts, SensorCommand, SensorCommands } from "./ports.ts";
 import type { DeviceRecord } from "./records.ts";
 import { renamedSettings } from "./references.ts";
+import { commandOf, commandsIn } from "./sensor-command.ts";
 
 export interface TemplateDevicesComponents
   extends Pick<DevicesContext, "names" | "network" | "newId">,
-    Pick<DevicesPorts, "ruleUses" | "sensors"> {
+    Pick<DevicesPorts, "commands" | "ruleUses" | "sensors"> {
   readonly catalog: DeviceCatalog;
   readonly local: () => Promise<LocalDevices>;
 }
@@ -65,7 +67,7 @@ export class TemplateDevices {
     const node = network.self;
     const parsed: (DeviceSettings & Entry)[] = [];
     for (const [index, entry] of entries.entries())
-      parsed.push(await inEntry("devices", index, async () => parseInput(entrySchema, entry, "device")));
+      parsed.push(await inEntry("devices", index, async () => parseEntry(entry)));
     const shared = catalog
       .entries()
       .filter(({ record }) => !entries.some(({ name }) => name === record.name));
@@ -84,6 +86,8 @@ export class TemplateDevices {
         const plan = await planDevice(settings, { sensors, self: { name, node }, devices });
         checkWiring(plan, planned);
         checkInterlockAmong(settings, planned, []);
+        const command = commandOf(name, node, settings);
+        if (command !== undefined) (await this.#services()).check(command, requester);
         planned.push({ ...plan, name });
       });
     }
@@ -155,6 +159,7 @@ export class TemplateDevices {
   ): Promise<string> {
     const settings = content as DeviceSettings;
     const held = await this.#held(name);
+    await this.#requireNoOtherCommand(name, { held, wanted: settings });
     if (held !== undefined) return this.#update(held, settings, requester).then(() => held.id);
     demand(requester, { verb: "create", resource: "devices" });
     const id = this.#components.newId().slice(0, -MARK_LENGTH) + markOf(template, entry);
@@ -163,6 +168,27 @@ export class TemplateDevices {
     const { editor } = await this.#components.local();
     await editor.create(name, settings, { by: requester.userName, requester, original, arrival: { id } });
     return id;
+  }
+
+  async runCommands(
+    { instances, names }: { readonly instances: readonly Instance[]; readonly names: readonly string[] },
+    edit: {
+      readonly template: string;
+      readonly signature: string;
+      readonly signer: () => Promise<Requester>;
+    },
+  ): Promise<void> {
+    const { self } = this.#components.network;
+    const held: SensorCommand[] = [];
+    for (const name of names) {
+      const record = await this.#held(name);
+      const command = record && commandOf(name, self, record.settings);
+      if (command !== undefined) held.push(command);
+    }
+    // A device's settings say only which of the signed commands to run.
+    const signed = instances.map(({ content, name }) => commandOf(name, self, content as DeviceSettings));
+    const wanted = held.filter((command) => signed.some((each) => isDeepStrictEqual(each, command)));
+    await (await this.#services()).run({ ...edit, wanted, kept: held });
   }
 
   async hold(blocks: ReadonlyMap<string, readonly string[]>): Promise<void> {
@@ -180,7 +206,12 @@ export class TemplateDevices {
     const stopOutput = async (record: DeviceRecord): Promise<void> => {
       const { afterRestart = "off", ...settings } = record.settings;
       if (afterRestart !== "off") await this.#update(record, settings, requester);
-      await switchOff(record);
+      await switchOff(record).catch((error: unknown) => {
+        // A command that does not run cannot be told, and the device reports that itself.
+        const isIdle =
+          record.settings.source === "command" && error instanceof MeshError && error.code === "UNAVAILABLE";
+        if (!isIdle) throw error;
+      });
       devices.hold(record.name, []);
     };
     // An edit ends an output's wait at a start, so its thermostat has to be off by then.
@@ -198,7 +229,9 @@ export class TemplateDevices {
   }
 
   async delete(name: string, { requester }: Author): Promise<void> {
-    if (!(await this.has(name))) return;
+    const held = await this.#held(name);
+    if (held === undefined) return;
+    await this.#requireNoOtherCommand(name, { held });
     demand(requester, { verb: "delete", resource: "devices", name });
     const { editor } = await this.#components.local();
     await editor.delete(name, { by: requester.userName, requester, endsGrants: true });
@@ -215,10 +248,45 @@ export class TemplateDevices {
     await editor.update({ ...settings, name, replace: true }, { by: requester.userName, requester });
   }
 
+  /** Only a user can end a service that a user has signed for a device, and it would go on without its device. */
+  async #requireNoOtherCommand(
+    name: string,
+    { held, wanted }: { readonly held: DeviceRecord | undefined; readonly wanted?: DeviceSettings },
+  ): Promise<void> {
+    if (held?.settings.source !== "command" && wanted?.source !== "command") return;
+    const { self } = this.#components.network;
+    const { command } = (await (await commandsIn(this.#components)).signed(name)) ?? {};
+    if (command?.node !== self) return;
+    // A user deletes a device before its service.
+    if (held === undefined)
+      throw new MeshError("UNAVAILABLE", "Its earlier command still has a job. Delete that");
+    if (!isDeepStrictEqual(command, wanted && commandOf(name, self, wanted)))
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `A user has signed a command for ${name}. Delete the device, so that the template can go on`,
+      );
+  }
+
+  async #services(): Promise<NonNullable<SensorCommands["templates"]>> {
+    const { templates } = await commandsIn(this.#components);
+    if (templates === undefined)
+      throw new MeshError("UNIMPLEMENTED", "This node cannot run the commands of templates");
+    return templates;
+  }
+
   async #held(name: string): Promise<DeviceRecord | undefined> {
     const devices = await this.#components.local();
     return devices.listed().find((record) => record.name === name && record.isMissing !== true);
   }
+}
+
+function parseEntry(entry: Entry): DeviceSettings & Entry {
+  if ("secrets" in entry)
+    throw invalid(
+      "secrets",
+      "are sealed to one node, so a template cannot have them. Add the device to each node",
+    );
+  return parseInput(entrySchema, entry, "device");
 }
 
 /**

@@ -156,7 +156,7 @@ export class Scheduler implements Service {
     this.#executor.start();
     this.#custodian.start();
     this.standing.start();
-    if (this.standingJobs().length > 0) this.#revocations.ensure();
+    if (this.#store.standingJobs().length > 0) this.#revocations.ensure();
     if (database.exists()) this.#retention.pruneSoon();
   }
 
@@ -176,9 +176,9 @@ export class Scheduler implements Service {
     return this.#peers.answer(method, request);
   }
 
-  /** The schedules and services that have not been deleted. */
+  /** The schedules and services that users have saved, and not deleted. */
   standingJobs(): AcceptedJob[] {
-    return this.#store.standingJobs();
+    return this.#store.standingJobs().filter(({ template }) => template === undefined);
   }
 
   standingSecrets(): StandingSecrets[] {
@@ -220,7 +220,7 @@ export class Scheduler implements Service {
     return collectJobMetrics({
       endedRuns: this.#journal.endedRuns,
       openRuns: this.#store.jobsWithDuty("execution").flatMap(({ id }) => this.#store.openRuns(id, self)),
-      standingJobs: this.standingJobs(),
+      standingJobs: this.#store.standingJobs(),
       unplacedJobs: this.#custodian.unplacedJobs,
     });
   }

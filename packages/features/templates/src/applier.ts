@@ -33,6 +33,8 @@ export interface ApplierComponents {
   readonly store: () => Promise<void>;
   /** Verifies the template's signature. It is called only for a change, so a lapsed one leaves everything running. */
   readonly author: () => Promise<Author>;
+  /** The template's signature, unverified. */
+  readonly signature: string;
   /** The other template that has made something of this name. */
   readonly ownerOf: (kind: Kind, name: string) => string | undefined;
 }
@@ -109,6 +111,17 @@ export class Applier {
     if (made.devices.size > 0) await devices.stop([...made.devices.keys()], await author());
     made.rules.clear();
     made.devices.clear();
+  }
+
+  /** Runs the commands of the devices that the template has made. @param spec undefined to end them all */
+  async runCommands(spec: Entries | undefined, prefix: string): Promise<void> {
+    const { author, devices, made, signature, template } = this.#components;
+    const instances = spec ? this.#plan(spec, prefix, []).devices : [];
+    const signer = async () => (await author()).requester;
+    await devices.runCommands(
+      { instances, names: spec ? [...made.devices.keys()] : [] },
+      { signature, signer, template },
+    );
   }
 
   async #edited(plan: Plan): Promise<string[]> {

@@ -5,7 +5,7 @@ import { abortable, Reconciler, type Service, Subscriptions, unlessLate } from "
 import { type Labels, labelsSchema, type NodeId, toNodeName } from "@pi-controller/schema";
 import * as z from "zod";
 import { Applier, type ApplierComponents, type Kind } from "./applier.ts";
-import { inLabelSyntax, MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contract/index.ts";
+import { hasCommands, inLabelSyntax, MAX_ENTRY_NAME_LENGTH, type TemplateSpec } from "./contract/index.ts";
 import { prefixAmong } from "./names.ts";
 import type { TemplatesComponents } from "./ports.ts";
 import { instancesAt, instancesCollection, madeInstanceSchema } from "./records.ts";
@@ -25,6 +25,8 @@ const followedSchema = z.object({
   adoptedRules: z.array(z.string()).optional(),
   /** The signature of the last version that the node has applied completely. The template's rules run under it. */
   signature: z.string().optional(),
+  /** Set once a version has had a device with a command. Until then, the node loads no scheduler for it. */
+  hadCommands: z.literal(true).optional(),
 });
 type Followed = z.infer<typeof followedSchema>;
 export const followedFormat = stateMap(followedSchema);
@@ -183,12 +185,25 @@ export class Follower implements Service {
   async #follow(template: Template, spec: TemplateSpec, before: Followed | undefined): Promise<void> {
     const { signature } = template.edit;
     const prefix = before?.prefix ?? (await this.#newPrefix(spec));
-    const followed = { devices: [], rules: [], ...before, prefix, selector: inLabelSyntax(spec.labels) };
+    const commands = hasCommands(spec) && { hadCommands: true as const };
+    const followed = {
+      devices: [],
+      rules: [],
+      ...before,
+      ...commands,
+      prefix,
+      selector: inLabelSyntax(spec.labels),
+    };
     await this.#change(template, followed, async (applier) => {
       const isSignedAnew = followed.signature !== signature;
       // Whoever has removed a label expects the node to delete nothing, even if that change could not be signed.
       const onlyStops = !isListed(followed.selector, this.#ownLabels());
-      this.#edited.set(template.id, await applier.apply(spec, prefix, { isSignedAnew, onlyStops }));
+      try {
+        this.#edited.set(template.id, await applier.apply(spec, prefix, { isSignedAnew, onlyStops }));
+      } finally {
+        const mayRun = this.#mayRunCommands(spec);
+        if (followed.hadCommands) await applier.runCommands(mayRun ? spec : undefined, prefix);
+      }
       return { signature };
     });
   }
@@ -196,10 +211,20 @@ export class Follower implements Service {
   /** Only the deletion of the template deletes anything, because taking a label away does not ask for that. */
   async #leave(template: Template, followed: Followed): Promise<void> {
     await this.#change(template, followed, async (applier) => {
-      if (template.edit.content === null) await applier.apply(NOTHING, followed.prefix);
-      else await applier.release();
+      try {
+        if (template.edit.content === null) await applier.apply(NOTHING, followed.prefix);
+        else await applier.release();
+      } finally {
+        // Last, because an output needs its command to go off. After a failure, a block may still need that of its sensor.
+        const mayRun = template.spec === undefined || this.#mayRunCommands(template.spec);
+        if (followed.hadCommands) await applier.runCommands(mayRun ? NOTHING : undefined, followed.prefix);
+      }
       return { selector: undefined };
     });
+  }
+
+  #mayRunCommands({ jobNodes }: TemplateSpec): boolean {
+    return jobNodes?.includes(this.#components.nodes.self) === true;
   }
 
   /** Stores what has been made even if `work` fails. @param work returns what else to store if it succeeds */
@@ -242,6 +267,7 @@ export class Follower implements Service {
       ...memory,
       template,
       author,
+      signature,
       ownerOf,
     });
   }

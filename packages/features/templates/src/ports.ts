@@ -84,6 +84,16 @@ export interface DeviceInstances extends Instances<DeviceInstance> {
     author: Author,
   ): Promise<string>;
   /**
+   * Runs the commands of the instances that this node has as they are wanted. Another named device keeps the command that it has
+   * from an earlier edit, and all other commands of the template end.
+   *
+   * @param edit its `signer` is asked only to start or change a command
+   */
+  runCommands(
+    devices: { readonly instances: readonly Instance[]; readonly names: readonly string[] },
+    edit: Omit<Author, "requester"> & { readonly signer: () => Promise<Requester> },
+  ): Promise<void>;
+  /**
    * Keeps outputs from going on while their blocks change. A restart forgets it.
    *
    * @param blocks by output, all rules that are going to block it. None ends its hold

@@ -100,8 +100,8 @@ export function jobProblemsOf({ name, nodes }: Template): Problem[] {
     {
       ...warningAbout(name),
       key: `node template jobs ${name}`,
-      title: `The template ${name} cannot trigger its jobs on some nodes`,
-      text: `Its rules run jobs, but its jobNodes leave out ${namesText(denied)}.`,
+      title: `The template ${name} cannot run its jobs or commands on some nodes`,
+      text: `Its jobNodes leave out ${namesText(denied)}.`,
       remedy: "Check those nodes, and add them to the template's jobNodes.",
     },
   ];

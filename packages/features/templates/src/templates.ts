@@ -1,12 +1,14 @@
+import type { SignedRecord } from "@pi-controller/feature";
 import type { Problem } from "@pi-controller/feature/problems";
 import { ResourceStore, type Wanted } from "@pi-controller/feature/resources";
 import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
 import { sleep } from "@pi-controller/runtime";
-import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
+import { type Access, fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type * as z from "zod";
 import {
   droppedEntries,
   ENTRY_KINDS,
+  hasCommands,
   inLabelSyntax,
   nodeTemplates,
   selectorText,
@@ -24,6 +26,8 @@ import { instancesAt } from "./records.ts";
 import { type LabelChange, labelsToSign } from "./targets.ts";
 
 type Update = (before: TemplateSpec | undefined) => TemplateSpec;
+
+const RUNNING_COMMANDS: Access = { verb: "create", resource: "job-execution" };
 
 const MAX_CONTENT_LENGTH = 32 * 1024;
 
@@ -45,7 +49,14 @@ export class Templates {
         for (const [kind] of ENTRY_KINDS)
           if (spec[kind].length > 0) demand(requester, { verb: "delete", resource: kind });
       },
-      describe: ({ labels, name }) => `Node template ${name} for ${selectorText(labels)}`,
+      // Otherwise a node would accept commands from a user who may run none, and whoever signed the template next would run them.
+      rightsOf: (name, spec) => [
+        { verb: spec ? "update" : "delete", resource: nodeTemplates.kind, name },
+        ...(spec && hasCommands(spec) ? [RUNNING_COMMANDS] : []),
+      ],
+      describe: (spec) =>
+        `Node template ${spec.name} for ${selectorText(spec.labels)}${hasCommands(spec) ? ", which runs commands" : ""}`,
+      signedRecords: (standard) => ({ list: async () => this.#guarded(await standard.list()) }),
       restorable: (spec, backup) =>
         backup?.suspects?.includes(spec.name) === true
           ? "A thief may have signed it. Review it, and save it again"
@@ -118,6 +129,23 @@ export class Templates {
     this.get(name, call);
     await this.store.edit(name, () => undefined, call, { isRenewed: true });
     return this.#onceApplied(name, call);
+  }
+
+  /** A description does not show the commands, so nobody can sign those of an edit that any member may have written. */
+  #guarded(records: readonly SignedRecord[]): SignedRecord[] {
+    const { store } = this;
+    const unverified = store.log
+      .unverified()
+      .filter((edit) => hasCommands(store.specWith(edit) ?? { devices: [] }));
+    const keep = async (): Promise<void> => {
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        "This node has never verified the template's commands. Save the template again",
+      );
+    };
+    return records.map((record) =>
+      unverified.some(({ digest }) => digest === record.digest) ? { ...record, keep } : record,
+    );
   }
 
   /** Changes nothing, so that no label is confirmed for a template that would be refused, or that the caller cannot sign. */

@@ -136,6 +136,11 @@ export class JobControls {
       throw new MeshError("NOT_FOUND", `Schedule or service ${id} not found`);
     if (!isStanding(job))
       throw new MeshError("FAILED_PRECONDITION", "This is a one-off job, not a schedule or service");
+    if (job.template !== undefined)
+      throw new MeshError(
+        "FAILED_PRECONDITION",
+        `${id} belongs to the node template ${job.template}. Edit that`,
+      );
     return job;
   }
 

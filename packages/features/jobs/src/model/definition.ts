@@ -55,6 +55,8 @@ const definitionSchema = z
     isNamed: z.literal(true).optional(),
     /** For a job that somebody else has paused: its author, if resuming it would lend them rights. */
     untrustedAuthor: z.string().max(256).optional(),
+    /** The node template from which this node has derived a service; see `sensors/template-commands.ts`. */
+    template: z.string().max(63).optional(),
   })
   .refine(
     ({ expiresAtMs, id, spec }) =>
@@ -69,7 +71,7 @@ export type JobDefinition = z.output<typeof definitionSchema>;
 export const signedJobSchema = z.object({
   text: z.string().max(128 * 1024),
   signature: z.string().max(8_192),
-  /** The text of the edit from which a schedule or service was derived. The signature then covers that, and not `text`. */
+  /** The text of the edit from which a schedule or service was derived. The signature then covers that, and not `text`. Empty for a template's. */
   edit: z
     .string()
     .max(128 * 1024)

@@ -15,15 +15,15 @@ import type { SchedulerContext } from "../ports.ts";
 import { theftOf } from "../revocation.ts";
 import { machineSeconds } from "../runner/run-spec.ts";
 import type { Runner } from "../runner/runner.ts";
-import type { StandingJobs } from "../standing/standing-jobs.ts";
 import { type CommandResult, followRun } from "./follow-run.ts";
 import { commandOf, jobNameOf, type SensorCommand, specOf } from "./sensor-job.ts";
+import { TemplateCommands, type TemplateCommandsComponents } from "./template-commands.ts";
 
 export interface SensorCommandsComponents
-  extends Pick<SchedulerContext, "calls" | "clock" | "evidence" | "nodes" | "now"> {
+  extends TemplateCommandsComponents,
+    Pick<SchedulerContext, "calls" | "clock" | "evidence" | "nodes"> {
   readonly runner: Pick<Runner, "feed" | "readOutput" | "releaseOutput" | "stop">;
-  readonly standing: Pick<StandingJobs, "refresh">;
-  readonly store: Pick<JobStore, "job" | "openRuns">;
+  readonly store: TemplateCommandsComponents["store"] & Pick<JobStore, "openRuns">;
 }
 
 /** Time for a service to reach its node and start, before its absence counts as a failure. */
@@ -36,19 +36,21 @@ type Status = { readonly run: string } | { readonly problem: string; readonly is
 
 /** Runs each device's command as a service, so that only a job's signature can make a node run it. */
 export class SensorCommands {
+  readonly templates: TemplateCommands;
   readonly #components: SensorCommandsComponents;
 
   constructor(components: SensorCommandsComponents) {
     this.#components = components;
+    this.templates = new TemplateCommands(components);
   }
 
-  /** The command that a user has signed for a sensor, as this node has verified it. */
+  /** The command that a user has signed for a sensor, as this node has verified it. A template's does not count. */
   async signed(
     sensor: string,
   ): Promise<{ readonly command: SensorCommand; readonly secretNames: readonly string[] } | undefined> {
     await this.#components.standing.refresh(jobNameOf(sensor));
     const job = this.#jobOf(sensor);
-    const command = job && commandOf(job.spec);
+    const command = job?.template === undefined ? job && commandOf(job.spec) : undefined;
     if (job === undefined || command === undefined || theftOf(this.#components, job) !== undefined)
       return undefined;
     return { command, secretNames: job.secrets?.names ?? [] };
@@ -121,7 +123,7 @@ export class SensorCommands {
     });
     if (job === undefined || !isDeepStrictEqual(commandOf(job.spec), command))
       return idle(
-        `nobody has signed it. Check it, and give it again with pictl devices update ${sensor} --command`,
+        `nobody has signed it. Check it, and give it again with pictl devices update ${sensor} --command. If it is a template's, add this node to its jobNodes`,
       );
     if (job.state !== "active") return idle(`its job ${job.id} is ${job.state}`);
     const theft = theftOf(this.#components, job);

@@ -178,7 +178,8 @@ export class StandingJobs {
   async #take(edit: Edit): Promise<AcceptedJob> {
     const { admission, store } = this.#components;
     const job = parseJob(jobOf(edit, await this.#contentOf(edit)).signed);
-    if (job.state === "active" && store.job(job.id)?.state !== "active")
+    const { state, template } = store.job(job.id) ?? {};
+    if (job.state === "active" && (state !== "active" || template !== undefined))
       await confirmRevision(this.#components, job);
     if (this.#winnerOf(job.id)?.digest === edit.digest && !this.#isStored(edit)) admission.replace(job);
     return job;
@@ -194,8 +195,10 @@ export class StandingJobs {
     return this.programs.filled(job);
   }
 
-  #isStored({ name, record, signature, version }: Edit): boolean {
+  #isStored({ content, name, record, signature, version }: Edit): boolean {
     const stored = this.#components.store.job(name);
+    // A user's job replaces a template's service of its name, but the deletion of such a job leaves the service alone.
+    if (stored?.template !== undefined) return content === null;
     if (stored === undefined || stored.revision !== version) return (stored?.revision ?? 0) > version;
     return (
       stored.signed.signature === signature &&

@@ -21,7 +21,7 @@ const MAX_JOB_NODES = 250;
 
 /** The problem of a node that follows a template, but that its `jobNodes` leave out. */
 export const DENIED_JOBS =
-  "Its rules may not trigger jobs. Check the node, and add it to the template's jobNodes";
+  "It may not run the template's jobs or commands. Check the node, and add it to the template's jobNodes";
 
 const path = "/api/v2/node-templates";
 const name = dnsLabelSchema.describe("The template's name");
@@ -45,7 +45,9 @@ export const templateSpecSchema = z.strictObject({
     .array(nodeIdSchema)
     .max(MAX_JOB_NODES)
     .optional()
-    .describe("The nodes on which its rules may trigger jobs. Labels do not give that right"),
+    .describe(
+      "The nodes on which its rules may trigger jobs, and its devices may run commands. Labels do not give that right",
+    ),
 });
 export type TemplateSpec = z.infer<typeof templateSpecSchema>;
 
@@ -81,7 +83,7 @@ export const templateSchema = z.object({
   labels: z.record(z.string(), z.string()),
   devices: z.array(entrySchema),
   rules: z.array(entrySchema),
-  /** The nodes on which its rules may trigger jobs. Those that have left the mesh are not listed. */
+  /** The nodes on which it may trigger jobs and run commands. Those that have left the mesh are not listed. */
   jobNodes: z.array(nodeIdSchema).optional(),
   /** A deleted template is listed until all nodes have deleted what it has made. */
   isDeleted: z.literal(true).optional(),
@@ -168,9 +170,18 @@ export function jobsOf({ rules }: { readonly rules: readonly Entry[] }): string[
     .flatMap(({ job, type }) => (type === "job" && job !== undefined ? job : []));
 }
 
-/** Whether a template's rules run jobs, but may not do so on this node. */
-export function isDeniedJobs(template: Pick<TemplateSpec, "jobNodes" | "rules">, node: NodeId): boolean {
-  return jobsOf(template).length > 0 && template.jobNodes?.includes(node) !== true;
+export function hasCommands({ devices }: { readonly devices: readonly Entry[] }): boolean {
+  return devices.some((device) => device["source"] === "command");
+}
+
+/** Whether a template's rules run jobs, or its devices have commands. */
+export function needsJobNodes(template: Record<keyof Entries, readonly Entry[]>): boolean {
+  return jobsOf(template).length > 0 || hasCommands(template);
+}
+
+/** Whether a template runs jobs or commands, but may not do so on this node. */
+export function isDeniedJobs(template: Entries & Pick<TemplateSpec, "jobNodes">, node: NodeId): boolean {
+  return needsJobNodes(template) && template.jobNodes?.includes(node) !== true;
 }
 
 /** The entries whose instances nodes delete if `after` replaces `before`, such as `device led`. */

@@ -52,6 +52,7 @@ class Bench {
         check: async (entries) => ({ entries: [...entries], infos: [] }),
         list: async () => [],
         save: (instance) => shared.save(instance).then(() => instance.name),
+        runCommands: async ({ names }) => void this.steps.push(`run ${names.join()}`),
         hold: async () => {},
         instancesOf: (entries) => entries.map((each) => ({ ...instanceOf(each), outputs: [] })),
       }),

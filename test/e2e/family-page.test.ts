@@ -122,8 +122,12 @@ describe.skipIf(skipWithout(capabilities.browser))("a family member's page with 
   });
 
   it("stays on the page of a device that is renamed", async () => {
+    // A request that the rename overtakes has the old name, and is refused.
+    const loads = ["history?range=day", "changes?range=day", "changes?limit=8"].map((query) =>
+      page.waitForResponse((response) => response.url().includes(`/door/${query}`)),
+    );
     await tile("Haustür").click();
-    await page.getByRole("heading", { name: "Haustür" }).waitFor();
+    await Promise.all(loads);
     await send("POST", "devices/door/rename", { newName: "front-door" });
     await page.waitForURL("**/devices/front-door");
     await page.getByRole("heading", { name: "Haustür" }).waitFor();

@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/cli-kit";
 import { createClient } from "@pi-controller/client";
 import { MAX_BACKUP_FILE_BYTES } from "@pi-controller/schema";
-import { OWN_PEER, urlOf } from "../connection/login.ts";
+import { OWN_PEER, statusOfNewNode, urlOf } from "../connection/login.ts";
 import { awaitRestore } from "./await-restore.ts";
 
 const NOTHING_REPLACED = `This machine has not replaced any node of the backup, so it drives no outputs.
@@ -55,7 +55,7 @@ async function restore(args: readonly string[], { env, terminal }: Environment):
   const backup = await readTextFile(path, MAX_BACKUP_FILE_BYTES);
   const baseUrl = urlOf(address ?? OWN_PEER);
   const client = createClient({ baseUrl });
-  const { nodeName, state } = await client.session.status();
+  const { nodeName, state } = await statusOfNewNode(baseUrl, client, "pictl backups restore");
   if (state !== "unclaimed")
     throw new UsageError(`${nodeName} already belongs to a mesh: restore on a new node`);
   const code =

@@ -9,8 +9,8 @@ import {
   UsageError,
 } from "@pi-controller/cli-kit";
 import { type Client, createClient } from "@pi-controller/client";
-import { isSelfSignedError, MeshError, toMeshName, userNamesOf } from "@pi-controller/schema";
-import { login, OWN_PEER, urlOf } from "../connection/login.ts";
+import { MeshError, toMeshName, userNamesOf } from "@pi-controller/schema";
+import { login, OWN_PEER, statusOfNewNode, urlOf } from "../connection/login.ts";
 import { TOKEN_DAYS } from "./logins.ts";
 import { askNewPassword } from "./new-password.ts";
 
@@ -46,12 +46,7 @@ async function setUp(args: readonly string[], environment: CommandEnvironment): 
   const { "code-file": codeFile, node: address = OWN_PEER, user = "admin" } = values;
   const { name: userName, displayName: userDisplayName } = userNamesOf(user);
   const anonymous = createClient({ baseUrl: urlOf(address) });
-  const { nodeName, state } = await anonymous.session.status().catch((error: unknown) => {
-    if (!isSelfSignedError(error)) throw error;
-    throw new UsageError(
-      `A new node cannot be verified from another machine. Run pictl setup on that Pi, or open ${urlOf(address).href} in a browser`,
-    );
-  });
+  const { nodeName, state } = await statusOfNewNode(urlOf(address), anonymous, "pictl setup");
   if (state !== "unclaimed") throw new UsageError(`${nodeName} already belongs to a mesh: run pictl login`);
   const code =
     codeFile === undefined

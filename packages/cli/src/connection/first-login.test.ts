@@ -9,6 +9,7 @@ import { join } from "node:path";
 import tls from "node:tls";
 import type { Terminal } from "@pi-controller/cli-kit";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { restoreCommand } from "../built-in/restore.ts";
 import { login } from "./login.ts";
 import { serverTrustOf } from "./trust-on-first-use.ts";
 
@@ -67,4 +68,12 @@ it("advises another name for a login at one that the certificate does not cover"
   };
   const surroundings = { env: { XDG_CONFIG_HOME: directory }, terminal: {} as Terminal };
   await expect(login(options, surroundings)).rejects.toThrow("Use its .local name");
+});
+
+it("advises restoring on the Pi or in a browser if a new node's certificate is self-signed", async () => {
+  const { href } = await serve(selfSigned("new"));
+  const surroundings = { env: {}, terminal: {} } as Parameters<typeof restoreCommand.run>[1];
+  await expect(restoreCommand.run([import.meta.filename, "--node", href], surroundings)).rejects.toThrow(
+    `Run pictl backups restore on that Pi, or open ${href} in a browser`,
+  );
 });

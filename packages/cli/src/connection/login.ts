@@ -93,6 +93,20 @@ export function statusAt(url: URL, { session }: Pick<Client, "session">): Promis
   });
 }
 
+/** Like `statusAt`, for a command that sets a node up. @throws UsageError if the node has only its self-signed certificate */
+export function statusOfNewNode(
+  url: URL,
+  { session }: Pick<Client, "session">,
+  command: string,
+): Promise<SessionStatus> {
+  return session.status().catch((error: unknown) => {
+    if (!isSelfSignedError(error)) throw error;
+    throw new UsageError(
+      `A new node cannot be verified from another machine. Run ${command} on that Pi, or open ${url.href} in a browser`,
+    );
+  });
+}
+
 /** The error for a member that serves the mesh's root, but no certificate under it. Only an admin's password can sign one. */
 function notCertified({ host, origin }: URL, cause: unknown): MeshError {
   return new MeshError(

@@ -37,6 +37,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
   const backups: BackupsFeature = createBackups(member, context, {
     pins,
     clusterToBackUp: clusters.clusterToBackUp,
+    isNameSigned: (node) => mesh.nodes.names.isNameSigned(node),
     makeWayFor: (node, naming, call) => mesh.nodes.names.makeWayFor(node, naming, call),
     parts: () => features().flatMap(({ backupParts = [] }) => backupParts),
     signedRecords: () => features().flatMap(({ signedRecords = [] }) => signedRecords),

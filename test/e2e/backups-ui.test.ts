@@ -154,7 +154,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await part.getByLabel("Emergency kit key").fill(/AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "");
     await first.send("PATCH", `/api/v2/nodes/${await nodeOf(first)}`, { labels: { shelf: "upper" } });
     await part.getByRole("button", { name: "Show what would change" }).click();
-    await part.getByText("labels: none, now shelf=upper").waitFor();
+    await part.getByText("labels: from shelf=upper to none").waitFor();
     await expectFits(page, "backups-part");
     await expectAccessible(page, "a part of a backup");
     await part.getByRole("button", { name: "Restore", exact: true }).click();

@@ -393,7 +393,7 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
   const restore = async (more: object) =>
     peer.send("POST", `/api/v2/backups/${id}/restore-part`, { part: "settings", kitKey: kit, ...more });
   const quota = async () => (await peer.request("/api/v2/pin-quotas")).body;
-  const change = { name: "default", change: "Quota: pins: 5, now 9" };
+  const change = { name: "default", change: "Quota: pins: from 9 to 5" };
   expect(await restore({ names: ["other"] })).toMatchObject({
     status: 400,
     body: { fields: [{ field: "names" }] },
@@ -411,6 +411,8 @@ async function putQuotaBack(peer: PeerProcess, id: string): Promise<void> {
         target: "default",
         detail: "via restore",
       }),
+      expect.objectContaining({ action: "backups.restore-part", target: `${id}/settings` }),
+      expect.objectContaining({ action: "backups.restore-part", target: `${id}/settings (dry run)` }),
     ]),
   });
   // No password is required if nothing changes.
@@ -432,7 +434,7 @@ async function putBobBack(peer: PeerProcess, id: string): Promise<void> {
   await peer.send("PATCH", `/api/v2/users/${bob.id}`, { roles: ["monitor"], password });
   const missing = (field: string) => ({ status: 400, body: { fields: [{ field }] } });
   expect(await restore({})).toMatchObject(missing("password"));
-  const changes = [{ name: "bob", change: "roles: operator, now monitor", state: "done", problem: null }];
+  const changes = [{ name: "bob", change: "roles: from monitor to operator", state: "done", problem: null }];
   expect(await restore({ password })).toMatchObject({ status: 200, body: { changes } });
   await peer.send("POST", `/api/v2/users/${bob.id}/remove`, { password });
   expect(await restore({ password })).toMatchObject(missing("newPassword"));

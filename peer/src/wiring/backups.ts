@@ -18,7 +18,10 @@ import { productVersion } from "../version.ts";
 export function createBackups(
   member: Member,
   context: ContextFactory,
-  ports: Pick<BackupsPorts, "clusterToBackUp" | "makeWayFor" | "parts" | "pins" | "signedRecords">,
+  ports: Pick<
+    BackupsPorts,
+    "clusterToBackUp" | "isNameSigned" | "makeWayFor" | "parts" | "pins" | "signedRecords"
+  >,
 ): BackupsFeature {
   const { component, documents, security, signer, trust } = member;
   const backups = context(manifests.backups);

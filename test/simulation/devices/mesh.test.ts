@@ -201,7 +201,7 @@ describe("a backup", () => {
       (await part.compare(part.schema.parse(JSON.parse(saved)), request)).differences;
     const differences = await compare();
     expect(differences.map(({ change }) => change)).toEqual([
-      "room: none, now Hall",
+      "room: from Hall to none",
       "Create the device on gpio-0001",
     ]);
     for (const difference of differences) if ("apply" in difference) await home.finish(difference.apply());

@@ -66,7 +66,9 @@ it("a room that a device gets on its former node during a move is listed until i
   await moveLater(home);
   await home.call(updateDevice, { name: "pump", room: "Cellar" }, { at: 1 });
   await bringBack();
-  expect(await home.problems(1)).toMatchObject([{ text: expect.stringContaining("room: Cellar, now none") }]);
+  expect(await home.problems(1)).toMatchObject([
+    { text: expect.stringContaining("room: from none to Cellar") },
+  ]);
   await home.call(updateDevice, { name: "pump", room: "Cellar" });
   await home.run(1_000);
   expect(await home.problems(1)).toEqual([]);

@@ -197,7 +197,9 @@ it("a return lists the room that the stale copy has got meanwhile, until it is g
   await moveBack(home);
   await home.call(updateDevice, { name: "pump", room: "Cellar" }, { at: 1 });
   await bringBack();
-  expect(await home.problems(1)).toMatchObject([{ text: expect.stringContaining("room: Cellar, now Shed") }]);
+  expect(await home.problems(1)).toMatchObject([
+    { text: expect.stringContaining("room: from Shed to Cellar") },
+  ]);
   await home.call(updateDevice, { name: "pump", room: "Cellar" });
   await home.run(1_000);
   expect(await home.problems(1)).toEqual([]);

@@ -138,8 +138,8 @@ export interface PartRestoreRequest {
   /** The mesh that was backed up, and the node that made and signed the backup. */
   readonly origin: { readonly meshId: string; readonly node: NodeId };
   /**
-   * Finds the member that takes the place of a node in the backup: the node itself, or else the one with its saved name. A node
-   * that was set up again has a new id, but usually its old name.
+   * Finds the member that takes the place of a node in the backup: the node itself, or else the one that a user has given its
+   * place or its saved name.
    *
    * @returns undefined if there is neither
    */
@@ -164,7 +164,7 @@ export interface PartRestoreRequest {
   readonly newPassword?: string | undefined;
 }
 
-/** Creates `PartRestoreRequest.successorOf` for the current members. */
+/** Creates `PartRestoreRequest.successorOf` for the current members. Any member can take a free name, so the caller must vouch for `nameOf`. */
 export function successorsAmong(nodes: Pick<MeshNodes, "all" | "nameOf">): PartRestoreRequest["successorOf"] {
   return (node, savedName) => {
     const members = nodes.all();
@@ -232,13 +232,13 @@ export function isRegisteredMachine({ id }: Pick<SavedNode, "id">): boolean {
 /**
  * Describes the fields of `saved` that have another value in `current`. Null and undefined count as equal.
  *
- * @returns text such as `roles: admin, now monitor`, or undefined if nothing differs
+ * @returns text such as `roles: from monitor to admin`, or undefined if nothing differs
  */
 export function describeChanges(current: object, saved: object): string | undefined {
   const now = new Map(Object.entries(current));
   const changes = Object.entries(saved)
     .filter(([field, value]) => !isDeepStrictEqual(now.get(field) ?? null, value ?? null))
-    .map(([field, value]) => `${field}: ${formatValue(value)}, now ${formatValue(now.get(field))}`);
+    .map(([field, value]) => `${field}: from ${formatValue(now.get(field))} to ${formatValue(value)}`);
   return changes.length === 0 ? undefined : changes.join("; ");
 }
 

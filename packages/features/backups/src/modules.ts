@@ -36,7 +36,7 @@ import type { MeshRestore } from "./restoring/mesh-restore.ts";
 import { unrestoredPart, withLostNodes } from "./restoring/unrestored.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { collectSecrets } from "./secrets/collecting.ts";
-import { createSuccessors, type Successors } from "./successors.ts";
+import { createSuccessors, type NamesakeComponents, type Successors } from "./successors.ts";
 import { Approvals } from "./targets/approvals.ts";
 import { openTarget } from "./targets/open-target.ts";
 import { TargetStore } from "./targets/target-store.ts";
@@ -46,6 +46,7 @@ import { Targets } from "./targets/targets.ts";
 export interface BackupsPorts
   extends Pick<KitChangeComponents, "withAuthority">,
     Pick<MeshSourceComponents, "signedRecords">,
+    Pick<NamesakeComponents, "isNameSigned">,
     Pick<RecoveryComponents, "recoverAdmin">,
     Pick<ScheduleComponents, "meshSync"> {
   readonly trust: Pick<Trust, "view">;

@@ -46,7 +46,7 @@ const pendingRestoreSchema = z.object({
   from: restorationSchema,
   /** The name of the node that this machine replaces, if any. */
   replaces: nodeNameSchema.nullable(),
-  /** The founding admin's signed edit of that choice. */
+  /** The founding admin's signed choice of this machine, for that node or for the one that it was before new keys. */
   successor: z.unknown().optional(),
   lost: emptyIfAbsent(z.array(preparedLostNodeSchema)),
   clusters: meshContentSchema.shape.clusters,

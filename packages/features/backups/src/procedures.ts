@@ -18,7 +18,10 @@ const FETCH_TIMEOUT_MS = 30_000;
 
 export interface BackupProceduresComponents
   extends BackupModules,
-    Pick<BackupsPorts, "auditedCalls" | "makeWayFor" | "parts" | "signer" | "trust" | "withAuthority">,
+    Pick<
+      BackupsPorts,
+      "auditedCalls" | "isNameSigned" | "makeWayFor" | "parts" | "signer" | "trust" | "withAuthority"
+    >,
     Pick<
       FeatureContext<typeof manifest>,
       "calls" | "clock" | "documents" | "events" | "membership" | "nodes" | "now"

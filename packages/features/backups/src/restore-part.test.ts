@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
+import { moveTokenLabel } from "@pi-controller/trust";
 import { expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
 import { newAgeKey } from "./format/age.ts";
@@ -13,6 +14,7 @@ import { type RestorePartComponents, restorePart } from "./restore-part.ts";
 
 const AT = new Date(0).toISOString();
 const SHED = { id: sampleNodeId(1), name: "shed", labels: {}, model: null };
+const NEW_NODE = sampleNodeId(2);
 const SAVED = { machines: [SHED], tablets: ["hall"], jobs: ["miner", "report"] };
 const kit = await newAgeKey();
 
@@ -22,11 +24,14 @@ interface History {
   readonly restoration?: object;
   readonly revocation?: object;
   readonly leftOut?: string[];
+  /** Why another node has the name of shed, which is gone. */
+  readonly namesake?: "signed" | "chosen" | "moved" | "moved as another" | "self-named";
 }
 
 /** @returns the names of the objects that have come back, and the problems of the others */
 async function restore(part: "jobs" | "tablets", history: History, names?: string[]) {
-  const { leftOut, meshId = "home", restoration, revocation } = history;
+  const { leftOut, meshId = "home", namesake, restoration, revocation } = history;
+  const token = { label: moveTokenLabel(namesake === "moved" ? "shed" : "attic"), ticket: {} };
   const directory = await mkdtemp(join(tmpdir(), "restore-part-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   const path = join(directory, "backup.age");
@@ -37,7 +42,17 @@ async function restore(part: "jobs" | "tablets", history: History, names?: strin
     documents: { mesh: { collection: () => ({ get: () => restoration }) } },
     parts: () => [partNamed(part, restored)],
     signer: { verify: () => true },
-    trust: { view: { meshId, revocations: new Map(revocation && [[SHED.id, revocation]]) } },
+    nodes: { all: () => (namesake ? [NEW_NODE] : []), nameOf: () => SHED.name },
+    isNameSigned: () => namesake === "signed",
+    successors: { find: () => ({ spec: { node: namesake === "chosen" ? NEW_NODE : sampleNodeId(3) } }) },
+    trust: {
+      view: {
+        meshId,
+        revocations: new Map(revocation && [[SHED.id, revocation]]),
+        members: new Map([[NEW_NODE, { admittedBy: { token: "move" } }]]),
+        joinTokens: new Map(namesake?.startsWith("moved") ? [["move", token]] : []),
+      },
+    },
   } as unknown as RestorePartComponents;
   const request = { id: "backup", part, names, kitKey: kit.identity, dryRun: false };
   const { changes } = await restorePart(components, request, { timeoutMs: 60_000 } as CallContext);
@@ -62,11 +77,16 @@ function partNamed(part: string, restored: string[]): BackupPart<string[]> {
     description: part,
     schema: z.array(z.string()),
     save: () => undefined,
-    compare(saved, { stolen }) {
+    compare(saved, { stolen, successorOf }) {
+      const node = successorOf(SHED.id, SHED.name);
       const names = stolen === true && part === "tablets" ? [] : saved;
       return {
         names,
-        differences: names.map((name) => ({ name, change: "", apply: async () => restored.push(name) })),
+        differences: names.map((name) => ({
+          name,
+          change: "",
+          apply: async () => restored.push(node ? `${name} on ${node}` : name),
+        })),
       };
     },
   };
@@ -98,3 +118,17 @@ it("holds back only the job that an admin left out when replacing the keys", asy
 it("restores a tablet from before a theft if the user names it", async () => {
   expect(await restore("tablets", { leftOut: [] }, ["hall"])).toMatchObject({ restored: ["hall"] });
 });
+
+it.each(["signed", "chosen", "moved"] as const)(
+  "restores a node's objects on a namesake that is %s",
+  async (namesake) => {
+    expect((await restore("tablets", { namesake })).restored).toEqual([`hall on ${NEW_NODE}`]);
+  },
+);
+
+it.each(["self-named", "moved as another"] as const)(
+  "refuses to restore on a namesake that is %s, and says how to confirm it",
+  async (namesake) => {
+    await expect(restore("tablets", { namesake })).rejects.toThrow("pictl nodes update shed --name shed");
+  },
+);

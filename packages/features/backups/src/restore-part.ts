@@ -1,7 +1,6 @@
 // Loaded on first use.
 import { readFile } from "node:fs/promises";
 import type { ReadonlyDocument } from "@pi-controller/document";
-import type { KnownNodes } from "@pi-controller/feature";
 import {
   type BackupPart,
   type ComparablePart,
@@ -9,11 +8,9 @@ import {
   type PartComparison,
   type PartRestoreRequest,
   restorableParts,
-  successorsAmong,
 } from "@pi-controller/feature/backup";
 import type { CallContext } from "@pi-controller/procedures";
 import { fieldError, MeshError } from "@pi-controller/schema";
-import type { Trust } from "@pi-controller/trust";
 import type { PartRestore, PartRestoreResult } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
 import { badBackup } from "./format/age.ts";
@@ -21,17 +18,16 @@ import { type NodeSigner, type OpenedBackup, openBackup, requireSigned } from ".
 import { partsOf } from "./format/mesh-content.ts";
 import { MESH, restorationCollection } from "./records.ts";
 import { openWithKit } from "./secrets/opening.ts";
+import { type NamesakeComponents, vouchedSuccessors } from "./successors.ts";
 import { readTypedKey, type TypedKeyComponents } from "./typed-key.ts";
 
-export interface RestorePartComponents extends TypedKeyComponents {
+export interface RestorePartComponents extends NamesakeComponents, TypedKeyComponents {
   readonly directory: Pick<Directory, "pathOf">;
-  readonly nodes: Pick<KnownNodes, "all" | "nameOf">;
   readonly parts: () => readonly BackupPart[];
   /** Calls through the gateway, so that each change is authorized and audited. */
   readonly auditedCalls: PartRestoreRequest["calls"];
   readonly signer: Pick<NodeSigner, "verify">;
   readonly documents: { readonly mesh: ReadonlyDocument };
-  readonly trust: Pick<Trust, "view">;
 }
 
 type Change = PartRestoreResult["changes"][number];
@@ -40,21 +36,24 @@ type Change = PartRestoreResult["changes"][number];
  * Restores one part of a backup into the running mesh. Objects that were created since, or that the user does not choose, stay
  * as they are.
  *
- * @throws MeshError INVALID_ARGUMENT naming `part`, `kitKey`, `backup`, `names` or a password; NOT_FOUND
+ * @throws MeshError INVALID_ARGUMENT naming `part`, `kitKey`, `backup`, `names` or a password; NOT_FOUND; FAILED_PRECONDITION if a node has
+ *   given itself the name of a saved one
  */
 export async function restorePart(
   components: RestorePartComponents,
   { dryRun, id, kitKey, names, part: partName, ...passwords }: PartRestore,
   context: CallContext,
 ): Promise<PartRestoreResult> {
-  const { auditedCalls, directory, nodes, parts, signer } = components;
+  const { auditedCalls, directory, parts, signer } = components;
   const part = findPart(restorableParts(parts()), partName);
+  context.tell?.({ target: `${id}/${part.name}${dryRun ? " (dry run)" : ""}` });
   const path = await directory.pathOf(id, AbortSignal.timeout(Math.ceil(context.timeoutMs)));
   const file = await readFile(path, "utf8");
   const key = await readTypedKey(components, { file, kitKey }, context);
   const backup = await openBackup(file, key, "kitKey");
   requireSigned(backup, signer);
   const { madeAt, mesh, node } = backup.about;
+  const namesakes: string[] = [];
   const request = {
     secrets: await openWithKit(backup.content, key),
     suspects: backup.content.suspended[part.name] ?? [],
@@ -63,10 +62,11 @@ export async function restorePart(
     calls: auditedCalls,
     context,
     origin: { meshId: mesh.id, node },
-    successorOf: successorsAmong(nodes),
+    successorOf: vouchedSuccessors(components, (name) => namesakes.push(name)),
   };
   const saved = savedDataOf(part, backup);
   const comparison = await part.compare(saved, request);
+  if (namesakes[0] !== undefined) throw unconfirmedName(namesakes[0]);
   const shown = (compared: PartComparison) => withShownNames(compared, part);
   const chosen =
     names === undefined && isFromBeforeTheft(components, backup)
@@ -81,6 +81,13 @@ export async function restorePart(
   const changes: Change[] = [];
   for (const difference of chosen) changes.push(await restoreDifference(difference));
   return { madeAt, changes };
+}
+
+function unconfirmedName(name: string): MeshError {
+  return new MeshError(
+    "FAILED_PRECONDITION",
+    `The node ${name} is not the one in the backup, and no user has given it that name. If it replaces that node, run: pictl nodes update ${name} --name ${name}. Otherwise rename it`,
+  );
 }
 
 function withShownNames(

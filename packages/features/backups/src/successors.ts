@@ -1,7 +1,10 @@
 // The machines that users have chosen for the lost nodes of a restored mesh.
+import type { KnownNodes } from "@pi-controller/feature";
+import { type PartRestoreRequest, successorsAmong } from "@pi-controller/feature/backup";
 import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import { defineResource } from "@pi-controller/procedures/resource";
-import { nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
+import { type NodeId, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
+import { moveTokenLabel, type Trust } from "@pi-controller/trust";
 import * as z from "zod";
 import { MAX_FORMER_NODES, unfinishedRestore } from "./records.ts";
 
@@ -36,11 +39,44 @@ export function createSuccessors(context: ResourceContext): Successors {
   const isRestoring = (): boolean => unfinishedRestore(documents.mesh) !== undefined;
   return new ResourceStore<Choice>(context, chosenSuccessors, {
     describe: ({ name, node }) => `Choice of ${nodes.nameOf(node)} to replace the lost node ${name}`,
-    // Only a restore reads them, and a mesh has at most one. So nobody needs to review them afterwards.
+    // A mesh has at most one restore. Afterwards, a choice only vouches for a name that its node still has, and needs no review.
     signedRecords: (standard) => ({
       list: async () => (isRestoring() ? standard.list() : []),
       hasUnverified: () => isRestoring() && standard.hasUnverified?.() === true,
     }),
     backup: false,
   });
+}
+
+export interface NamesakeComponents {
+  readonly nodes: Pick<KnownNodes, "all" | "nameOf">;
+  readonly successors: Pick<Successors, "find">;
+  readonly trust: Pick<Trust, "view">;
+  /** Whether a user has signed the name that a node has now. */
+  readonly isNameSigned: (node: NodeId) => boolean;
+}
+
+/**
+ * Finds a saved node's successor by its name. Any member can take a free name, so it counts only if a user has given it, has chosen the
+ * node for it, or has let the node move to new keys under it.
+ *
+ * @param onRefused gets the name of each namesake that does not count
+ */
+export function vouchedSuccessors(
+  { isNameSigned, nodes, successors, trust }: NamesakeComponents,
+  onRefused?: (name: string) => void,
+): PartRestoreRequest["successorOf"] {
+  const hasMovedAs = (node: NodeId, name: string): boolean => {
+    const { joinTokens, members } = trust.view;
+    const token = joinTokens.get(members.get(node)?.admittedBy.token ?? "");
+    return token?.ticket !== undefined && token.label === moveTokenLabel(name);
+  };
+  return (node, name) => {
+    const found = successorsAmong(nodes)(node, name);
+    if (found === undefined || found === node || name === undefined) return found;
+    if (isNameSigned(found) || successors.find(name)?.spec.node === found || hasMovedAs(found, name))
+      return found;
+    onRefused?.(name);
+    return undefined;
+  };
 }

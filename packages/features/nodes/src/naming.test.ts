@@ -32,7 +32,32 @@ it("restores a replaced node's saved labels on its successor", async () => {
   expect([read().labels, await differences()]).toEqual([{ room: "hall" }, []]);
 });
 
+it.each([
+  ["refuses to swap two nodes' names", ["b", "a"], [false, false]],
+  ["gives a node the name that an earlier step frees", ["shed", "a"], [true, true]],
+  ["refuses a name that only a later step frees", ["b", "shed"], [false, true]],
+])("the plan of a restore %s", async (_, [ofA, ofB], possible) => {
+  const { featureAt, id, mesh } = await startNamingMesh();
+  const part = featureAt().backupParts?.find(({ name }) => name === "nodes") ?? expect.unreachable();
+  const resources = [
+    { id: mesh.node("a").id, name: ofA, labels: {} },
+    { id, name: ofB, labels: {} },
+  ];
+  const caller = { calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) };
+  const compared = await part.compare?.(part.schema.parse({ resources }), restoreRequest(caller, {}));
+  expect(compared?.differences.map((each) => "apply" in each)).toEqual(possible);
+  await mesh.run(applyAll(compared?.differences.filter((each) => "apply" in each)));
+});
+
 describe("editing a node", () => {
+  it("signs the name that a node has given itself only if it is sent without labels", async () => {
+    const { featureAt, id, update } = await startNamingMesh();
+    await update({ name: "b", labels: { row: "2" } });
+    expect(featureAt().names.isNameSigned(id)).toBe(false);
+    await update({ name: "b" });
+    expect(featureAt().names.isNameSigned(id)).toBe(true);
+  });
+
   it("keeps a rename and different labels from both sides of a split, without a conflict", async () => {
     const { featureAt, mesh, read, settle, update } = await startNamingMesh();
     mesh.partition(["b"]);

@@ -69,12 +69,19 @@ export class NodeNames {
         description: "Node names and labels",
         list: () => roster.all().flatMap(({ id }) => this.store.find(id)?.spec ?? []),
         labelOf: ({ id, name = id }) => name,
-        planFor(saved, { backup, request, standard }) {
+        planFor: (saved, { backup, request, standard }) => {
           const successor = request.successorOf(saved.id, saved.name) ?? saved.id;
           // A node that has taken another one's name since the backup gets its own back.
-          return standard(
-            backup.resources.some(({ id }) => id === successor) ? saved : { ...saved, id: successor },
-          );
+          const target = backup.resources.some(({ id }) => id === successor)
+            ? saved
+            : { ...saved, id: successor };
+          const plan = standard(target);
+          const taken = this.#takenName(target, backup.resources.slice(0, backup.resources.indexOf(saved)));
+          if (plan === undefined || "problem" in plan || taken === undefined) return plan;
+          return {
+            change: plan.change,
+            problem: `Another node is called ${taken} now. Rename that one first`,
+          };
         },
         describeChange: (current, saved) => describeChanges(current, { displayName: null, ...saved }),
       },
@@ -83,15 +90,14 @@ export class NodeNames {
     roster.follow({
       find: (id) => {
         const edited = this.store.log.partsOf(id).size === 0 ? undefined : this.store.find(id);
-        const isNameSigned = Boolean(this.#winnerOf(id, "name")?.content);
-        return edited && { ...edited.spec, changedAt: edited.changedAt, isNameSigned };
+        return edited && { ...edited.spec, changedAt: edited.changedAt, isNameSigned: this.isNameSigned(id) };
       },
       revisionOf: (id) => this.store.revisionOf(id),
       observe: (listener) => this.observe(listener),
     });
   }
 
-  /** It signs only what changes, so sending back a label that a node has given itself does not confirm it. */
+  /** It signs only what changes, so sending back a label that a node has given itself does not confirm it. A name without labels is no such echo, and is always signed. */
   async update(id: NodeId, change: NodeUpdate, call: CallContext): Promise<void> {
     const { roster } = this.#context;
     await this.store.edit(
@@ -110,6 +116,7 @@ export class NodeNames {
         };
       },
       call,
+      { confirms: change.name !== undefined && change.labels === undefined ? ["name"] : [] },
     );
   }
 
@@ -153,6 +160,10 @@ export class NodeNames {
     await this.store.edit(id, change, asStep(call));
   }
 
+  isNameSigned(id: NodeId): boolean {
+    return Boolean(this.#winnerOf(id, "name")?.content);
+  }
+
   labelsOf(node: NodeId): NodeLabels {
     const { trust } = this.#context;
     const listed = splitLabels(this.store.find(node)?.spec.labels ?? {}).labels;
@@ -187,6 +198,16 @@ export class NodeNames {
 
   observe(listener: () => void): Unsubscribe {
     return this.store.observe(listener);
+  }
+
+  /** @returns the saved name, if another node still has it once the `earlier` ones of the backup have theirs back */
+  #takenName({ id, name }: NodeNaming, earlier: readonly NodeNaming[]): string | undefined {
+    const holder = this.#context.roster.all().find((node) => node.name === name && node.id !== id);
+    const index = earlier.findIndex((each) => each.id === holder?.id);
+    const renamed = earlier[index];
+    return renamed && this.#takenName(renamed, earlier.slice(0, index)) === undefined
+      ? undefined
+      : holder?.name;
   }
 
   #winnerOf(id: NodeId, part: string) {

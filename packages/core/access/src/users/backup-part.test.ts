@@ -15,7 +15,7 @@ const SAVED: RoleChange = {
 
 it.each<[Partial<RoleChange>, string[]]>([
   [{}, []],
-  [{ description: "Mows" }, ["description: Waters the plants, now Mows"]],
+  [{ description: "Mows" }, ["description: from Mows to Waters the plants"]],
   [{ rules: [{ verbs: ["list"], resources: ["users"] }] }, ["Restore the role's rights"]],
 ])("a role that was given %j after the backup differs by %j", async (change, expected) => {
   const mesh = await testMesh();

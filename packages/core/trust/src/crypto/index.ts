@@ -36,6 +36,7 @@ export {
   formatApiToken,
   formatJoinToken,
   type JoinTokenSecret,
+  moveTokenLabel,
   newSeed,
   parseApiToken,
   parseJoinToken,

@@ -52,3 +52,8 @@ function tokenOf(id = "", seedText = ""): TokenSecret | undefined {
   const seed = fromBase64Url(seedText, SEED_BYTES);
   return TOKEN_ID.test(id) && seed !== undefined ? { id, seed } : undefined;
 }
+
+/** The label of the join token with which a node moves to a mesh with new keys. */
+export function moveTokenLabel(nodeName: string): string {
+  return `Move of ${nodeName}`;
+}

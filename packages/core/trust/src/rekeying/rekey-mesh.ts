@@ -2,6 +2,7 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import {
   formatJoinToken,
   type Hasher,
+  moveTokenLabel,
   newSeed,
   newSetupCode,
   newTokenId,
@@ -91,7 +92,7 @@ async function joinTokenFor(
     kind: "join-token",
     id: secret.id,
     publicKey: toBase64Url(publicKeyOfSeed(secret.seed)),
-    label: `Move of ${name}`,
+    label: moveTokenLabel(name),
     createdAt: new Date(nowMs).toISOString(),
     createdBy: admin.id,
     expiresAt: new Date(nowMs + TICKET_MS).toISOString(),

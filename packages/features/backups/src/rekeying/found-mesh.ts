@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { firstIntents } from "@pi-controller/access";
+import { firstEdit } from "@pi-controller/feature/resources";
 import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import { savedStatements } from "@pi-controller/trust";
 import { type RekeyedMesh, rekeyMesh } from "@pi-controller/trust/rekeying";
@@ -14,6 +15,7 @@ import { moveFormat, pendingRestoreFormat } from "../pending-restore.ts";
 import { MAX_FORMER_NODES } from "../records.ts";
 import { rootLabel } from "../root-label.ts";
 import { firstSchedule } from "../schedule.ts";
+import { chosenSuccessors } from "../successors.ts";
 import { itemId, reservationName, type Snapshot, staysBehind } from "./plan.ts";
 import { progressFormat, withSteps } from "./progress.ts";
 import type { NextMesh } from "./succession.ts";
@@ -133,6 +135,7 @@ async function writeContent(next: NextMesh, choice: Choice, mesh: RekeyedMesh): 
       rekeyingNode: self.name,
     },
     replaces: null,
+    successor: firstEdit(chosenSuccessors, { name: self.name, node: nodeKey.node }, founder),
     lost: prepareLostNodes(content, pins.reservations, mesh.authority),
     settings: settings === undefined ? [] : pins.settings,
     clusters: content.clusters,

@@ -1,6 +1,6 @@
 // Loaded on first use.
 import type { FeatureContext } from "@pi-controller/feature";
-import { type PartRestoreRequest, restorableParts, successorsAmong } from "@pi-controller/feature/backup";
+import { type PartRestoreRequest, restorableParts } from "@pi-controller/feature/backup";
 import {
   inRecoveryOrder,
   outlastingRequest,
@@ -17,6 +17,7 @@ import type { manifest } from "../manifest.ts";
 import { MeshSource } from "../mesh-source.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "../modules.ts";
 import { MESH, restorationCollection } from "../records.ts";
+import { vouchedSuccessors } from "../successors.ts";
 import { effectsOf, tasksOf } from "./advice.ts";
 import { type Choice, checkChoice, foundMesh } from "./found-mesh.ts";
 import {
@@ -33,8 +34,8 @@ export type RekeyingComponents = Pick<
   FeatureContext<typeof manifest>,
   "apiUrlsOf" | "clock" | "documents" | "newId" | "nodes" | "now" | "operations" | "state" | "timeZone"
 > &
-  Pick<BackupsPorts, "auditedCalls" | "parts" | "signedRecords" | "succession" | "trust"> &
-  Pick<BackupModules, "lostNodes" | "schedule">;
+  Pick<BackupsPorts, "auditedCalls" | "isNameSigned" | "parts" | "signedRecords" | "succession" | "trust"> &
+  Pick<BackupModules, "lostNodes" | "schedule" | "successors">;
 
 const PLAN_LIFETIME_MS = 3_600_000;
 const MAX_PLANS = 4;
@@ -210,7 +211,7 @@ export class Rekeying {
       calls,
       context,
       origin,
-      successorOf: successorsAmong(nodes),
+      successorOf: vouchedSuccessors(this.#components),
       occasion: "new-keys",
       stolen: true,
     };

@@ -1,11 +1,6 @@
 // Restores what a node has kept aside after it started from an old card.
 import type { MeshContext } from "@pi-controller/feature";
-import {
-  type ComparablePart,
-  type PartRestoreRequest,
-  restorableParts,
-  successorsAmong,
-} from "@pi-controller/feature/backup";
+import { type ComparablePart, type PartRestoreRequest, restorableParts } from "@pi-controller/feature/backup";
 import {
   inRecoveryOrder,
   partSource,
@@ -45,7 +40,7 @@ export async function restoreNewerCopy(
     context: { ...context, idempotencyKey: undefined },
     occasion: "old-card",
     origin: { meshId: trust.view.meshId, node },
-    successorOf: successorsAmong(nodes),
+    successorOf: (saved) => nodes.all().find((member) => member === saved),
   };
   const changes = await plannedChanges(chosen, { names, saved }, request);
   if (dryRun) return changes;

@@ -9,10 +9,10 @@ import { Editor, type EditorComponents } from "./editor.ts";
 import { asMigrated } from "./migrations/old-copies.ts";
 import type { RuleSignaturesContext } from "./ports.ts";
 import { copiesOf, type RuleState, verifiedTextOf } from "./progress.ts";
-import { currentSpec, type PlacedRule, type PlacedSpec, withoutPlacement } from "./published.ts";
+import { currentSpec, type PlacedRule, withoutPlacement } from "./published.ts";
 import { renameInRule } from "./renaming.ts";
 import { divide, leadOf } from "./shares.ts";
-import { signedTextOf } from "./signature.ts";
+import { genuineSpecOf } from "./verified-spec.ts";
 
 export interface DeviceChange {
   /** By their present names. */
@@ -87,7 +87,7 @@ async function saveAgain(
 ): Promise<void> {
   const { calls, nodes, timeZone } = components;
   const [latest] = copiesOf(state);
-  const signed = verifiedTextOf(state) ?? (await genuineTextOf(components, latest));
+  const signed = verifiedTextOf(state) ?? (await genuineSpecOf(components, latest));
   if (signed === undefined && latest.template !== undefined)
     throw new MeshError(
       "FAILED_PRECONDITION",
@@ -109,15 +109,4 @@ async function saveAgain(
     { absentNodes, allowPending: true, isConfirmed: true },
     { ...call, ifMatch: undefined, tell: () => {} },
   );
-}
-
-/** For a rule without a signed change. Its published copy alone could be forged. */
-async function genuineTextOf({ signatures }: Components, copy: PlacedRule): Promise<PlacedSpec | undefined> {
-  const signed = signedTextOf(copy);
-  if (signed === undefined) return undefined;
-  const { digest, signature, spec } = signed;
-  const isGenuine =
-    (await signatures.wasAccepted(digest)) ||
-    (await signatures.problemOf({ signature, digest, rights: [] })) === undefined;
-  return isGenuine ? spec : undefined;
 }

@@ -5,13 +5,19 @@ import { claimOf, signedTextOf } from "./signature.ts";
 export type VerifierComponents = Pick<RuleSignaturesContext, "nodes" | "signatures"> &
   Pick<RulesPorts, "rights">;
 
-/** A published rule as a user has signed it; undefined if this node has never found a valid signature for it. It does not vouch for the published signature. */
+/** Like `genuineSpecOf`, but it trusts this node's own rules, which were verified when they were saved. */
 export async function verifiedSpec(
-  { nodes, rights, signatures }: VerifierComponents,
+  components: VerifierComponents,
   copy: PlacedRule,
 ): Promise<PlacedSpec | undefined> {
-  // A node verifies its own rules when they are saved.
-  if (copy.node === nodes.self) return copy.spec;
+  return copy.node === components.nodes.self ? copy.spec : genuineSpecOf(components, copy);
+}
+
+/** A published rule as a user has signed it; undefined if this node has never found a valid signature for it. It does not vouch for the published signature. */
+export async function genuineSpecOf(
+  { rights, signatures }: Omit<VerifierComponents, "nodes">,
+  copy: PlacedRule,
+): Promise<PlacedSpec | undefined> {
   const signed = signedTextOf(copy);
   if (signed === undefined) return undefined;
   const { digest, spec } = signed;

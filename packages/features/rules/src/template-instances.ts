@@ -135,9 +135,9 @@ export class TemplateRules {
     const held = rules.held(name);
     // A rule that a user has edited has that user's signature.
     if (held?.template !== author.template || held.signature === author.signature) return;
-    const { followsZone } = held;
+    const { followsZone, revision: replaces } = held;
     const submission = this.#submissionOf(currentSpec(held, this.#components.timeZone()), author);
-    await rules.replace({ ...submission, followsZone, isRenewal: true }, author);
+    await rules.replace({ ...submission, followsZone, isRenewal: true, replaces }, author);
   }
 
   async rename(name: string, renamings: readonly Renaming[], author: Author): Promise<void> {

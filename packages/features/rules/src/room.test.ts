@@ -1,8 +1,16 @@
 import { hash } from "node:crypto";
+import { deflateRawSync } from "node:zlib";
 import { MAX_RECORD_LENGTH } from "@pi-controller/document";
 import { expect, it } from "vitest";
 import { disableRule, enableRule, type RuleEdit, type RuleSpec, ruleSpecSchema } from "./contract/index.ts";
-import { MAX_MESH_RULES_BYTES, MAX_RULES_BYTES, requireMeshRoom, requireRoom } from "./room.ts";
+import {
+  fitted,
+  MAX_MESH_RULES_BYTES,
+  MAX_RULES_BYTES,
+  requireMeshRoom,
+  requireRoom,
+  unpacked,
+} from "./room.ts";
 import { specNamed } from "./testing/sample-rules.ts";
 import { SHED, TestHome } from "./testing/test-home.ts";
 
@@ -88,4 +96,14 @@ it("a rule with 16 actions is accepted, even if all its texts are quotes", async
   const actions = Array.from({ length: 16 }, () => alert);
   const rule = await home.create({ when: { type: "change", device: "door" }, actions });
   expect(rule.status).toBe("active");
+});
+
+it("a short published text cannot expand into a long one", () => {
+  const text = " ".repeat(MAX_RECORD_LENGTH);
+  expect(unpacked(`deflate:${deflateRawSync(text).toString("base64")}`)).toHaveLength(0);
+});
+
+it("a long text that compresses very well can be read back", () => {
+  const text = "水".repeat(MAX_RECORD_LENGTH);
+  expect(unpacked(fitted(text, {}))).toBe(text);
 });

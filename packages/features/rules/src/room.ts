@@ -24,6 +24,8 @@ const HOLDER_LENGTH = 120;
 const STAMP_LENGTH = 500;
 /** No JSON begins with it. */
 const PACKED = "deflate:";
+/** Any member can fill its document with compressed texts, which other nodes expand all at once. */
+const MAX_EXPANSION = 8;
 
 /** Compresses a signed text that would not fit into one record with the other fields, as that of a long rule with many quotes or job grants. */
 export function fitted(text: string, others: object): string {
@@ -36,14 +38,15 @@ export function unpacked(text: string): string {
   if (!text.startsWith(PACKED)) return text;
   try {
     const bytes = Buffer.from(text.slice(PACKED.length), "base64");
-    return inflateRawSync(bytes, { maxOutputLength: 3 * MAX_RECORD_LENGTH }).toString();
+    return inflateRawSync(bytes, { maxOutputLength: MAX_EXPANSION * text.length }).toString();
   } catch {
     return "";
   }
 }
 
 function packed(text: string): string {
-  return PACKED + deflateRawSync(text).toString("base64");
+  const leastLength = Math.ceil(Buffer.byteLength(text) / MAX_EXPANSION);
+  return (PACKED + deflateRawSync(text).toString("base64")).padEnd(leastLength);
 }
 
 /** @throws MeshError INVALID_ARGUMENT if the rule is too long for a record of the document */

@@ -36,6 +36,15 @@ it("a template with unverified commands cannot be kept from the list of signed r
   const records = (await mesh.peer("a").features.templates.signedRecords?.[0]?.list()) ?? [];
   const smuggled = records.find(({ problem }) => problem !== undefined) ?? expect.unreachable();
   await expect(mesh.run(smuggled.keep(mesh.caller()))).rejects.toThrow(
-    "never verified the template's commands",
+    "has commands without a valid signature",
   );
+});
+
+it("an undo does not bring back the commands of a user who was removed as stolen", async () => {
+  const { mesh } = await startLab();
+  await mesh.call(setTemplate, { ...template, devices: [...template.devices, script] }, { user: "bob" });
+  await mesh.call(setTemplate, { ...template, prune: true });
+  mesh.users.removeAsStolen("bob");
+  const undoing = mesh.call(nodeTemplates.procedures.undo, { name: template.name });
+  await expect(undoing).rejects.toThrow("has commands without a valid signature");
 });

@@ -1,6 +1,6 @@
 import type { SignedRecord } from "@pi-controller/feature";
 import type { Problem } from "@pi-controller/feature/problems";
-import { ResourceStore, type Wanted } from "@pi-controller/feature/resources";
+import { type Edit, ResourceStore, type Wanted } from "@pi-controller/feature/resources";
 import { type CallContext, demand, endDryRun } from "@pi-controller/procedures";
 import { sleep } from "@pi-controller/runtime";
 import { type Access, fieldError, MeshError, type NodeId } from "@pi-controller/schema";
@@ -54,6 +54,10 @@ export class Templates {
         { verb: spec ? "update" : "delete", resource: nodeTemplates.kind, name },
         ...(spec && hasCommands(spec) ? [RUNNING_COMMANDS] : []),
       ],
+      // A new signature would make the nodes run what a thief has written.
+      checkAuthor: async (edit) => {
+        if (this.#hasCommands(edit) && (await this.store.log.problemOf(edit)) !== undefined) refuseCommands();
+      },
       describe: (spec) =>
         `Node template ${spec.name} for ${selectorText(spec.labels)}${hasCommands(spec) ? ", which runs commands" : ""}`,
       signedRecords: (standard) => ({ list: async () => this.#guarded(await standard.list()) }),
@@ -133,19 +137,15 @@ export class Templates {
 
   /** A description does not show the commands, so nobody can sign those of an edit that any member may have written. */
   #guarded(records: readonly SignedRecord[]): SignedRecord[] {
-    const { store } = this;
-    const unverified = store.log
-      .unverified()
-      .filter((edit) => hasCommands(store.specWith(edit) ?? { devices: [] }));
-    const keep = async (): Promise<void> => {
-      throw new MeshError(
-        "FAILED_PRECONDITION",
-        "This node has never verified the template's commands. Save the template again",
-      );
-    };
+    const unverified = this.store.log.unverified().filter((edit) => this.#hasCommands(edit));
+    const keep = async (): Promise<void> => refuseCommands();
     return records.map((record) =>
       unverified.some(({ digest }) => digest === record.digest) ? { ...record, keep } : record,
     );
+  }
+
+  #hasCommands(edit: Edit): boolean {
+    return hasCommands(this.store.specWith(edit) ?? { devices: [] });
   }
 
   /** Changes nothing, so that no label is confirmed for a template that would be refused, or that the caller cannot sign. */
@@ -257,4 +257,11 @@ function refuseDeletions(before: TemplateSpec | undefined, after: TemplateSpec):
   if (dropped === "") return;
   const message = `nodes would delete its ${dropped}. Include every entry, or confirm with prune`;
   throw fieldError("Template not saved", "prune", message);
+}
+
+function refuseCommands(): never {
+  throw new MeshError(
+    "FAILED_PRECONDITION",
+    "That version of the template has commands without a valid signature. Read them, and save it yourself",
+  );
 }

@@ -46,6 +46,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     clusters,
     locks,
     pins,
+    catchUpOnTemplate: (device) => home.templates.catchUp(device),
     templateGrants: (claim) => home.templates.grantedDigest(claim),
     unrestoredNames: backups.unrestoredNames,
   });

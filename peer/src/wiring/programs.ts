@@ -26,7 +26,7 @@ export function createJobs(
     readonly clusters: Clusters;
     readonly locks: ReturnType<typeof locksFeature>;
     readonly pins: PinsFeature;
-  } & Pick<JobsPorts, "templateGrants" | "unrestoredNames">,
+  } & Pick<JobsPorts, "catchUpOnTemplate" | "templateGrants" | "unrestoredNames">,
 ): ReturnType<typeof jobsFeature> {
   return jobsFeature(context(manifests.jobs), {
     clusters: clusters.access,

@@ -1,5 +1,8 @@
 // Devices with commands in node templates. The commands really run.
-import { expect, it } from "vitest";
+import { sleep } from "@pi-controller/runtime";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { SupervisedRunner } from "../../../packages/features/jobs/src/runner/supervised-runner.ts";
+import { Applier } from "../../../packages/features/templates/src/applier.ts";
 import { expectNodes, home, inLab, label, save } from "./template-lab.ts";
 
 const printing = (value: number) => ({
@@ -47,6 +50,27 @@ it("a template's command follows its entry, outlasts a power cut, and ends with 
     await expectReading(2);
     await home.send("DELETE node-templates/bench");
     await expectServices();
+  }));
+
+it("a node does not start a command that was withdrawn while it was off", () =>
+  inLab(async () => {
+    await saveFor(home.shed, printing(1));
+    await expectReading(1);
+    await home.shed.powerOff();
+    await home.wait(60_000);
+    await home.send("DELETE node-templates/bench");
+    const start = vi.spyOn(SupervisedRunner.prototype, "start");
+    // A slow card delays the node's first pass.
+    const apply = vi.spyOn(Applier.prototype, "apply");
+    apply.mockImplementationOnce(async function (this: Applier, ...args) {
+      await sleep(home.clock, 10_000);
+      return this.apply(...args);
+    });
+    onTestFinished(() => void vi.restoreAllMocks());
+    await home.shed.boot();
+    await expectNodes();
+    await expectServices();
+    expect(start).not.toHaveBeenCalled();
   }));
 
 it("a template's script output can be switched, and its command ends with the node's label", () =>

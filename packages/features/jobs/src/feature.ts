@@ -35,6 +35,8 @@ export interface JobsPorts extends Pick<TerminalPorts, "signAsUser"> {
   readonly locks: LocksPort;
   readonly pins: JobPinsPorts;
   readonly templateGrants: TemplateGrants;
+  /** Resolves once this node has tried the latest version of the device's template. Never rejects. */
+  readonly catchUpOnTemplate: (device: string) => Promise<void>;
   /** The objects of a backup's part that a restore of the mesh has still to bring back. */
   readonly unrestoredNames: (part: string) => readonly string[];
 }
@@ -74,6 +76,7 @@ export function jobsFeature(context: FeatureContext<typeof manifest>, ports: Job
     ports: () => ({
       apiUrl: context.apiUrl,
       attachments,
+      catchUpOnTemplate: ports.catchUpOnTemplate,
       directories: directories.port,
       locks: ports.locks,
       oldCopy,

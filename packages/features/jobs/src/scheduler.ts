@@ -17,7 +17,7 @@ import { CapacityTracker } from "./execution/capacity.ts";
 import { Executor } from "./execution/executor.ts";
 import { removeOrphans } from "./execution/orphans.ts";
 import { OverlapGuard } from "./execution/overlap-guard.ts";
-import { StartupCheck } from "./execution/startup-check.ts";
+import { StartupCheck, type StartupCheckComponents } from "./execution/startup-check.ts";
 import { type Duty, JobStore } from "./history/job-store.ts";
 import { Journal } from "./history/journal.ts";
 import { makeDurable } from "./history/make-durable.ts";
@@ -69,6 +69,7 @@ export interface SchedulerPorts {
   readonly unrestoredDirectories?: HomesComponents["unrestoredDirectories"];
   readonly requireNotInCluster?: NameCheck | undefined;
   readonly templateGrants?: TemplateGrants | undefined;
+  readonly catchUpOnTemplate?: StartupCheckComponents["catchUpOnTemplate"];
   /** Where runs reach this node's API. Without it, jobs cannot have a role. */
   readonly apiUrl?: (() => string) | undefined;
 }

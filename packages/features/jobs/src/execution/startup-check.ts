@@ -10,6 +10,7 @@ import { runIdOf } from "../model/runs.ts";
 import type { OldCopyWatch } from "../old-copy.ts";
 import type { SchedulerContext } from "../ports.ts";
 import type { SchedulerRpc } from "../scheduler-rpc.ts";
+import { commandOf } from "../sensors/sensor-job.ts";
 import type { StandingJobs } from "../standing/standing-jobs.ts";
 
 /** A job that arrives this soon after its submission has missed nothing. */
@@ -22,6 +23,7 @@ const RETRY_MS = 500;
 
 export interface StartupCheckComponents
   extends Pick<SchedulerContext, "caughtUp" | "clock" | "membership" | "nodes" | "now"> {
+  readonly catchUpOnTemplate?: ((device: string) => Promise<void>) | undefined;
   readonly members: Members;
   readonly oldCopy: Pick<OldCopyWatch, "forgottenUntilMs">;
   readonly peers: Pick<SchedulerRpc, "ask">;
@@ -53,10 +55,12 @@ export class StartupCheck {
 
   /** Waits for the mesh, adopts the job's record, and asks the nodes that know of its runs. @throws the signal's reason */
   async run(stored: AcceptedJob, signal: AbortSignal): Promise<Findings> {
-    const { caughtUp, nodes, standing, store } = this.#components;
+    const { catchUpOnTemplate, caughtUp, nodes, standing, store } = this.#components;
     const { id } = stored;
     await abortable(caughtUp, signal);
     if (isStanding(stored)) await standing.refresh(id);
+    const device = stored.template && commandOf(stored.spec)?.sensor;
+    if (device && catchUpOnTemplate) await abortable(catchUpOnTemplate(device), signal);
     const job = store.job(id) ?? stored;
     const answers = await Promise.all(this.#nodesToAsk(job).map((node) => this.#ask(node, id, signal)));
     const statuses = answers.filter((status) => status !== undefined);

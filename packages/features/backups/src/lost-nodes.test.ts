@@ -161,3 +161,11 @@ it.each([
   expect(taken).toHaveLength(3 * count);
   expect(lostNodes.all()).toHaveLength(2 - count);
 });
+
+it("does not rename a machine while no node that is up has the lost node's file", async () => {
+  const { describeSelf, files, replace, shed, world } = await restored();
+  await world.stop("founder");
+  await files.remove(shed.file.sha256);
+  await expect(replace()).rejects.toThrow("Start the node that the mesh was restored on");
+  expect(describeSelf).not.toHaveBeenCalled();
+});

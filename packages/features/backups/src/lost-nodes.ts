@@ -5,7 +5,7 @@ import type { BackupPart } from "@pi-controller/feature/backup";
 import type { FileStore } from "@pi-controller/files";
 import { procedure } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
-import { MeshError, nodeNameSchema } from "@pi-controller/schema";
+import { MeshError, type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import { type ReplacementResult, replaceLostNode } from "./contract/index.ts";
 import { type LostParts, lostPartsSchema, TAKEN_OVER } from "./lost-files.ts";
 import {
@@ -83,10 +83,12 @@ export class LostNodes {
       await this.forget(id);
       return { reservations: 0, problems: [] };
     }
+    // It comes first, because a node that moves to new keys repeats this until it has the file.
+    const saved = await this.partsOf(node);
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.describeSelf(update, { correlationId });
     if (this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
-    const result = await this.#takeOverObjects(node, open);
+    const result = await this.#takeOverObjects(id, saved, open);
     const { problems } = result;
     if (problems.length === 0) await mesh.collection(lostNodesCollection).delete(id);
     else logger.warn({ correlationId, node: name, problems }, "Could not take over all of a lost node");
@@ -99,9 +101,13 @@ export class LostNodes {
   }
 
   /** @param earlier the ids of the objects that an earlier attempt has left */
-  async #takeOverObjects(node: LostNodeRecord, earlier?: readonly string[]): Promise<ReplacementResult> {
+  async #takeOverObjects(
+    node: NodeId,
+    saved: LostParts,
+    earlier?: readonly string[],
+  ): Promise<ReplacementResult> {
     const result: ReplacementResult = { reservations: 0, problems: [] };
-    const tasks = (await this.#tasksOf(node)).filter(({ id }) => earlier?.includes(id) ?? true);
+    const tasks = (await this.#tasksOf(saved)).filter(({ id }) => earlier?.includes(id) ?? true);
     const open = new Set(tasks.map(({ id }) => id));
     try {
       for (const { id, part, task } of tasks) {
@@ -116,14 +122,13 @@ export class LostNodes {
         }
       }
     } finally {
-      await this.#components.own.collection(takeoversCollection).put(node.id, { open: [...open] });
+      await this.#components.own.collection(takeoversCollection).put(node, { open: [...open] });
     }
     return result;
   }
 
   /** A part that this version cannot read is skipped, which the founding of the mesh has reported. */
-  async #tasksOf(node: LostNodeRecord) {
-    const saved = await this.partsOf(node);
+  async #tasksOf(saved: LostParts) {
     const byPart = TAKEN_OVER.map(async (name) => {
       const part = this.#components.parts().find((each) => each.name === name);
       const parsed = part?.schema.safeParse(saved[name]);

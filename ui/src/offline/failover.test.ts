@@ -38,6 +38,7 @@ async function startFailover(errors: Errors) {
   const failover = new Failover(
     {
       connect,
+      filter: {},
       clock,
       visibility,
       onDevices() {},

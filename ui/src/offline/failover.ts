@@ -9,8 +9,8 @@ import type { Command } from "../devices/live/device-store.ts";
 import type { PageClock, Visibility } from "../time/page-clock.ts";
 
 interface Components {
-  /** Only checks that the node answers, because listing the devices would cost their nodes something. */
-  readonly withoutDevices?: boolean;
+  /** Which devices to list. Null only checks that the node answers, because a list would cost the devices' nodes something. */
+  readonly filter: { readonly includeNodes?: true } | null;
   /** A client that presents the failover pass to that node. */
   readonly connect: (node: OtherPeer) => Pick<Client, "call">;
   readonly clock: Pick<PageClock, "monotonic" | "setTimer">;
@@ -127,11 +127,11 @@ export class Failover {
   }
 
   async #ask(node: OtherPeer, signal: AbortSignal): Promise<Link> {
-    const { clock, connect, withoutDevices } = this.#components;
+    const { clock, connect, filter } = this.#components;
     const client = connect(node);
     try {
       const call = { signal, timeoutMs: TIMEOUT_MS };
-      if (!withoutDevices) return { node, client, devices: (await client.call(listDevices, {}, call)).items };
+      if (filter) return { node, client, devices: (await client.call(listDevices, filter, call)).items };
       await client.call(listNodes, { limit: 1 }, call);
       return { node, client, devices: [] };
     } catch (error) {

@@ -165,7 +165,7 @@ function createFailover(
   return new Failover(
     {
       connect: (node) => connect(memory, snapshot, node),
-      withoutDevices,
+      filter: withoutDevices ? null : {},
       clock: browserClock,
       visibility: tabVisibility,
       onDevices(devices) {

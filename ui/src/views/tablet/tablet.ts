@@ -117,7 +117,7 @@ export class Tablet {
     );
     const components = {
       connect: ({ id, url }: OtherPeer) => this.connect(url, id),
-      withNodes: true,
+      filter: { includeNodes: true } as const,
       clock: browserClock,
       visibility: tabVisibility,
       onDevices: () => void this.#readView(),

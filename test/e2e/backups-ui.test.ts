@@ -158,7 +158,7 @@ describe.skipIf(skipWithout(capabilities.browser))("backups in the web UI", () =
     await expectFits(page, "backups-part");
     await expectAccessible(page, "a part of a backup");
     await part.getByRole("button", { name: "Restore", exact: true }).click();
-    await part.getByText("done. labels: none").waitFor();
+    await part.getByText("done. labels: from shelf=upper to none").waitFor();
     await first.request("/api/v2/debian-updates/window", { method: "DELETE" });
     await part.getByLabel("What to restore").selectOption("debian-updates");
     await part.getByRole("button", { name: "Show what would change" }).click();

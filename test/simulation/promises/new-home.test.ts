@@ -89,7 +89,7 @@ it(
 );
 
 it(
-  "a report URL works until its creator is deleted",
+  "a report URL outlasts its creator, unless their access was stolen",
   inNewHome(async () => {
     const { first, password } = home;
     await pictl(AIR);
@@ -105,6 +105,8 @@ it(
       home.slowly(fetch(`${first.url}${new URL(url).pathname}&PASSKEY=AB&value=7`));
     expect((await report()).status).toBe(200);
     await pictl(`users delete ${id} --yes --file ${file({ password })}`);
+    expect((await report()).status).toBe(200);
+    await pictl(`users delete ${id} --stolen --yes --file ${file({ password })}`);
     expect((await report()).status).toBe(401);
     expect(await pictl("devices url-status air")).toContain("no longer works");
   }),

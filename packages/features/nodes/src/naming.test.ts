@@ -32,6 +32,30 @@ it("restores a replaced node's saved labels on its successor", async () => {
   expect([read().labels, await differences()]).toEqual([{ room: "hall" }, []]);
 });
 
+it.each(["a member that is in the backup itself", "a member, while the saved machine is still listed"])(
+  "does not restore a machine's labels on %s",
+  async (claim) => {
+    const { featureAt, id, mesh, read } = await startNamingMesh();
+    const part = featureAt().backupParts?.find(({ name }) => name === "nodes") ?? expect.unreachable();
+    const printer = await mesh.call(registerNode, { address: "printer.invalid" });
+    const resources = claim.includes("in the backup")
+      ? [
+          { id, name: "b", labels: { row: "2" } },
+          { id: sampleNodeId(9), name: "shed", labels: { room: "hall" } },
+        ]
+      : [{ id: printer.id, name: "shed", labels: { room: "hall" } }];
+    await mesh.call(updateNode, { id, name: "shed" });
+    const caller = { calls: mesh.peer("a").dispatcher, context: mesh.caller({ at: "a" }) };
+    const compared = await part.compare?.(
+      part.schema.parse({ resources }),
+      restoreRequest(caller, { shed: id }),
+    );
+    await mesh.run(applyAll(compared?.differences.filter((each) => "apply" in each)));
+    await mesh.clock.advance(1_000);
+    expect(read().labels).toEqual({ row: "2" });
+  },
+);
+
 it.each([
   ["refuses to swap two nodes' names", ["b", "a"], [false, false]],
   ["gives a node the name that an earlier step frees", ["shed", "a"], [true, true]],

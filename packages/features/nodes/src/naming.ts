@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { MeshContext } from "@pi-controller/feature";
-import { describeChanges } from "@pi-controller/feature/backup";
+import { describeChanges, isRegisteredMachine } from "@pi-controller/feature/backup";
 import { type ResourceContext, ResourceStore } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
 import { type Naming, splitLabels } from "@pi-controller/roster";
@@ -70,7 +70,9 @@ export class NodeNames {
         list: () => roster.all().flatMap(({ id }) => this.store.find(id)?.spec ?? []),
         labelOf: ({ id, name = id }) => name,
         planFor: (saved, { backup, request, standard }) => {
-          const successor = request.successorOf(saved.id, saved.name) ?? saved.id;
+          // `successorOf` knows only members, and would give up a machine without a peer for its namesake.
+          const isListed = isRegisteredMachine(saved) && roster.all().some(({ id }) => id === saved.id);
+          const successor = isListed ? saved.id : (request.successorOf(saved.id, saved.name) ?? saved.id);
           // A node that has taken another one's name since the backup gets its own back.
           const target = backup.resources.some(({ id }) => id === successor)
             ? saved

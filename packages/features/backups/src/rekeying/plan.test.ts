@@ -1,12 +1,15 @@
 import type { BackupPart, PartRestoreRequest } from "@pi-controller/feature/backup";
+import type { CallContext } from "@pi-controller/procedures";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
-import { expect, it } from "vitest";
+import { testMesh } from "@pi-controller/trust/testing";
+import { expect, it, onTestFinished } from "vitest";
 import * as z from "zod";
 import { rekeyPlanText } from "../cli/rekeying.ts";
 import type { RekeyPlan } from "../contract/index.ts";
 import { contentOf, type MeshContent } from "../format/mesh-content.ts";
 import { startMesh } from "../targets/targets.fixture.ts";
 import { contentItems, partRemarks, staysBehind } from "./plan.ts";
+import { Rekeying, type RekeyingComponents } from "./rekeying.ts";
 
 it("asks for a new login for a server's target, and carries only a folder's over", async () => {
   const { mesh } = await startMesh("a");
@@ -34,6 +37,39 @@ it("leaves behind only the settings of nodes that do not move", () => {
     "firewall/stolen",
     "backup-targets/shed-2:/mnt/usb",
   ]);
+});
+
+it("carries over the reservations and devices of a node that is still lost, and does not offer to move it", async () => {
+  const mesh = await testMesh();
+  onTestFinished(() => mesh.dispose());
+  const shed = { id: sampleNodeId(9), name: "shed", labels: {}, model: null };
+  const devices: BackupPart<{ name: string }[]> = {
+    name: "devices",
+    description: "Devices",
+    schema: z.array(z.object({ name: z.string() })),
+    save: () => undefined,
+    compare: (saved) => ({ names: saved.map(({ name }) => name), differences: [] }),
+  };
+  const partsOf = async () => ({
+    reservations: [{ node: shed.id, resource: "GPIO17" }],
+    devices: [{ node: shed.id, name: "lamp" }],
+  });
+  const components = {
+    clock: { monotonic: () => 0 },
+    lostNodes: { all: () => [shed], partsOf },
+    newId: () => "plan",
+    nodes: {},
+    now: Date.now,
+    parts: () => [devices],
+    schedule: { current: () => ({ everyHours: 24, keep: 14 }) },
+    signedRecords: () => [],
+    trust: mesh.trust,
+  } as unknown as RekeyingComponents;
+  const [userId] = mesh.trust.view.users.keys();
+  const call = { requester: { userId, refusal: () => undefined } } as unknown as CallContext;
+  const { items, nodes } = await new Rekeying(components, { version: "1.0.0" }).plan(call);
+  expect(items.map(({ id }) => id)).toEqual(["users/ada", "reservations/shed:GPIO17", "devices/lamp"]);
+  expect(nodes).toEqual([]);
 });
 
 it("lists a renamed device under its present name", async () => {

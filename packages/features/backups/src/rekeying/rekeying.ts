@@ -17,6 +17,7 @@ import type { manifest } from "../manifest.ts";
 import { MeshSource } from "../mesh-source.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "../modules.ts";
 import { MESH, restorationCollection } from "../records.ts";
+import { withLostNodes } from "../restoring/unrestored.ts";
 import { vouchedSuccessors } from "../successors.ts";
 import { effectsOf, tasksOf } from "./advice.ts";
 import { type Choice, checkChoice, foundMesh } from "./found-mesh.ts";
@@ -51,8 +52,12 @@ export class Rekeying {
   constructor(components: RekeyingComponents, { version }: BackupsOptions) {
     this.#components = components;
     this.#version = version;
-    // No sealed copy carries over to the new mesh.
-    this.#source = new MeshSource({ ...components, collectSecrets: async () => [] });
+    this.#source = new MeshSource({
+      ...components,
+      // No sealed copy carries over to the new mesh.
+      collectSecrets: async () => [],
+      complete: (content) => withLostNodes(content, components.lostNodes),
+    });
   }
 
   /** Takes a snapshot of the mesh, and describes it. @throws MeshError PERMISSION_DENIED unless the caller is an admin */

@@ -1165,6 +1165,9 @@ importers:
       '@pi-controller/hosts':
         specifier: workspace:*
         version: link:../../core/hosts
+      '@pi-controller/mesh':
+        specifier: workspace:*
+        version: link:../../core/mesh
       '@pi-controller/procedures':
         specifier: workspace:*
         version: link:../../core/procedures

@@ -62,7 +62,6 @@ const FEATURES: readonly (readonly [Manifest, FeatureMigration])[] = [
 export const FORMER_FILES: readonly string[] = [
   ...DIGEST_FILES,
   "document-clocks",
-  "lost-history.json",
   ...FEATURES.flatMap(([, { formerFiles = [] }]) => formerFiles).flatMap(({ name }) => [
     name,
     `${name}.spare`,

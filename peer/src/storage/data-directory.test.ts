@@ -48,6 +48,7 @@ const RELEASED = [
   "jobs",
   "lock-voter",
   "log-forwarding",
+  "lost-history.json",
   "mqtt-connection",
   "node-authority.key",
   "restored.json",

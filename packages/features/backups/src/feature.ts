@@ -64,6 +64,7 @@ export function backupsFeature(
       deleted.deletions,
       afterLoading([schedule.file], schedule),
       lostFileCopies(context),
+      modules.unsigned.service,
       modules.restore,
       afterLoading(finisher.files, finisher),
       targets,

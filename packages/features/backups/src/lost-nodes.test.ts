@@ -12,6 +12,7 @@ import { contentOf } from "./format/mesh-content.ts";
 import { lostFileCopies, prepareLostNodes } from "./lost-files.ts";
 import { LostNodes, type LostNodesComponents } from "./lost-nodes.ts";
 import { manifest } from "./manifest.ts";
+import { UnsignedLostNodes } from "./migrations/lost-nodes.ts";
 import { type LostNodeRecord, lostNodesCollection } from "./records.ts";
 import { storeProgress } from "./restoring/progress.ts";
 import { withLostNodes } from "./restoring/unrestored.ts";
@@ -36,7 +37,10 @@ async function restored(leftOut: string[] = []) {
   const { privateKey, publicKey } = generateKeyPairSync("ed25519");
   const authority = { sign: (bytes: Uint8Array) => sign(null, bytes, privateKey) };
   const trust = {
-    view: { authority: Buffer.from(publicKey.export({ format: "jwk" }).x ?? "", "base64url") },
+    view: {
+      authority: Buffer.from(publicKey.export({ format: "jwk" }).x ?? "", "base64url"),
+      foundingFormat: 1,
+    },
   };
   const world = new TestMesh({
     manifests: [manifest],
@@ -71,8 +75,10 @@ async function restored(leftOut: string[] = []) {
   });
   const describeSelf = vi.fn<LostNodesComponents["roster"]["describeSelf"]>();
   const parts = () => [part("devices"), part("reservations")];
-  const lostNodes = new LostNodes({ ...documents, files, logger, parts, roster: { describeSelf }, trust });
-  const shed = records.get(SHED.id) ?? expect.unreachable();
+  const unsigned = new UnsignedLostNodes({ ...contextAt("pi"), parts, trust });
+  const roster = { describeSelf };
+  const lostNodes = new LostNodes({ ...documents, files, logger, parts, roster, trust, unsigned });
+  const shed = records.get(SHED.id) as LostNodeRecord;
   const replace = (name = "shed") => world.run(lostNodes.replaceWithSelf(name, "test"));
   return { describeSelf, files, lostNodes, mesh: documents.mesh, put, refused, replace, shed, taken, world };
 }
@@ -90,9 +96,10 @@ it.each<[string, (shed: LostNodeRecord, attic: LostNodeRecord) => LostNodeRecord
   ["name", (shed) => ({ ...shed, name: "barn" })],
   ["labels", (shed) => ({ ...shed, labels: { trusted: "yes" } })],
   ["pins and devices", (shed, attic) => ({ ...shed, file: attic.file })],
+  ["format", () => SHED as unknown as LostNodeRecord],
 ])("takes nothing over from a lost node whose %s a member has changed", async (_, forge) => {
   const { describeSelf, lostNodes, put, replace, shed, taken } = await restored();
-  await put(forge(shed, lostNodes.all()[0] ?? expect.unreachable()));
+  await put(forge(shed, lostNodes.all()[0] as LostNodeRecord));
   await expect(replace(SHED.id)).rejects.toMatchObject({ code: "NOT_FOUND" });
   expect([describeSelf.mock.calls, taken]).toEqual([[], []]);
 });

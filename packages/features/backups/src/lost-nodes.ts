@@ -8,8 +8,9 @@ import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import { type ReplacementResult, replaceLostNode } from "./contract/index.ts";
 import { type LostParts, lostPartsSchema, TAKEN_OVER } from "./lost-files.ts";
+import type { UnsignedLostNodes } from "./migrations/lost-nodes.ts";
 import {
-  type LostNodeRecord,
+  type ListedNode,
   lostNodesCollection,
   signedLostNodes,
   takeoversCollection,
@@ -39,6 +40,7 @@ export interface LostNodesComponents {
   readonly own: WritableDocument;
   readonly files: Pick<FileStore, "fetch">;
   readonly trust: Parameters<typeof signedLostNodes>[1];
+  readonly unsigned: Pick<UnsignedLostNodes, "all" | "partsOf" | "withHistory">;
   readonly roster: Pick<FeatureContext["roster"], "describeSelf">;
   readonly parts: () => readonly BackupPart[];
   readonly logger: Logger;
@@ -52,12 +54,17 @@ export class LostNodes {
     this.#components = components;
   }
 
-  all(): LostNodeRecord[] {
-    return signedLostNodes(this.#components.mesh, this.#components.trust);
+  /** Sorted by name. */
+  all(): ListedNode[] {
+    const { mesh, trust, unsigned } = this.#components;
+    return [...signedLostNodes(mesh, trust), ...unsigned.all()].sort((one, other) =>
+      one.name < other.name ? -1 : 1,
+    );
   }
 
   /** @throws MeshError UNAVAILABLE if no node that is up has the file */
-  async partsOf({ file, name }: LostNodeRecord): Promise<LostParts> {
+  async partsOf({ file, id, name }: ListedNode): Promise<LostParts> {
+    if (file === undefined) return this.#components.unsigned.partsOf(id);
     const signal = AbortSignal.timeout(FETCH_TIMEOUT_MS);
     const path = await this.#components.files.fetch(file, { signal }).catch((cause: unknown) => {
       const message = `Could not fetch the reservations and devices of ${name}. Start the node that the mesh was restored on, and try again`;
@@ -75,7 +82,7 @@ export class LostNodes {
    * @throws MeshError NOT_FOUND; ALREADY_EXISTS if another node has taken the name; as `partsOf`
    */
   async replaceWithSelf(nameOrId: string, correlationId: string): Promise<ReplacementResult> {
-    const { logger, mesh, own, roster } = this.#components;
+    const { logger, mesh, own, roster, unsigned } = this.#components;
     const node = this.#get(nameOrId);
     const { displayName, id, labels, name } = node;
     const open = own.collection(takeoversCollection).get(id)?.open;
@@ -84,7 +91,7 @@ export class LostNodes {
       return { reservations: 0, problems: [] };
     }
     // It comes first, because a node that moves to new keys repeats this until it has the file.
-    const saved = await this.partsOf(node);
+    const saved = await (node.file === undefined ? unsigned.withHistory(node) : this.partsOf(node));
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.describeSelf(update, { correlationId });
     if (this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
@@ -145,7 +152,7 @@ export class LostNodes {
       .some((key) => key === name || !nodeNameSchema.safeParse(key).success);
   }
 
-  #get(nameOrId: string): LostNodeRecord {
+  #get(nameOrId: string): ListedNode {
     const found = this.all().find(({ id, name }) => name === nameOrId || id === nameOrId);
     if (found !== undefined) return found;
     throw new MeshError("NOT_FOUND", `Lost node ${nameOrId} not found`);

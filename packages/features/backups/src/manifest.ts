@@ -58,6 +58,13 @@ export const manifest = defineManifest({
       whenFull: "refuse",
       ifLost: "this machine has to be added to the new mesh by hand, and chosen to replace its former node",
     },
+    /** The history of lost nodes, on the node on which 0.4.0 or earlier has restored the mesh. */
+    lostHistory: {
+      name: "lost-history.json",
+      backup: { part: "history" },
+      whenFull: "refuse",
+      ifLost: "the history of lost nodes has to be restored from the backup again",
+    },
     /** What is left to do after this node has replaced the mesh's keys. */
     rekeying: {
       ...sealed,

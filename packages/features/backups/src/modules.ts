@@ -21,6 +21,7 @@ import { LostNodes } from "./lost-nodes.ts";
 import { BackupMaintenance } from "./maintenance.ts";
 import type { manifest } from "./manifest.ts";
 import { MeshSource, type MeshSourceComponents } from "./mesh-source.ts";
+import { UnsignedLostNodes } from "./migrations/lost-nodes.ts";
 import { RestoreFinisher, type RestoreFinisherComponents } from "./pending-restore.ts";
 import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial, UnattendedRestore } from "./ports.ts";
 import {
@@ -85,6 +86,7 @@ export interface BackupModules {
   readonly kit: EmergencyKit;
   readonly source: MeshSource;
   readonly lostNodes: LostNodes;
+  readonly unsigned: UnsignedLostNodes;
   readonly maker: BackupMaker;
   readonly schedule: Schedule;
   readonly successors: Successors;
@@ -102,7 +104,7 @@ export function createModules(
   const { boardOf, documents, nodes, paths } = context;
   const { signer, trust } = ports;
   const kit = new EmergencyKit({ mesh: documents.mesh, own: documents.own, trust, now: context.now });
-  const lostNodes = new LostNodes({ ...context, ...ports, mesh: documents.mesh, own: documents.own });
+  const lost = lostNodeModules(context, ports);
   const shared = {
     ...context,
     ...ports,
@@ -115,7 +117,7 @@ export function createModules(
       ...ports,
       collectSecrets: (saved) => collectSecrets({ ...context, parts: ports.parts }, saved),
       timeZone: context.timeZone,
-      complete: (content) => withLostNodes(content, lostNodes),
+      complete: (content) => withLostNodes(content, lost.lostNodes),
     }),
     sign: (bytes: Uint8Array) => signer.sign(bytes),
     accessDigest: () => accessDigest({ ...ports, kit }),
@@ -130,12 +132,12 @@ export function createModules(
   const deleted = new DeletedBackups({ ...shared, trust: context.trust, verify });
   const directory = new Directory({ ...shared, deleted });
   const schedule = new Schedule({ ...context, meshSync: ports.meshSync });
-  const { signedRestore, ...restoring } = restoreModules(context, ports, { directory, lostNodes });
+  const { signedRestore, ...restoring } = restoreModules(context, ports, { directory, ...lost });
   const finisher = new RestoreFinisher({
     ...shared,
     signedRestore,
     successors: restoring.successors.log,
-    lostNodes,
+    ...lost,
     schedule,
     adopt: (source, options) => adoptRestoreSource(shared, source, options),
     onKeysReplaced: (by) => context.events.emit("backup.keys.replaced", { node: nodes.self, data: { by } }),
@@ -188,9 +190,18 @@ export function createModules(
     source: shared.source,
     clusters,
     finisher,
-    lostNodes,
+    ...lost,
     maintenance,
   };
+}
+
+function lostNodeModules(
+  context: FeatureContext<typeof manifest>,
+  ports: BackupsPorts,
+): Pick<BackupModules, "lostNodes" | "unsigned"> {
+  const { mesh, own } = context.documents;
+  const unsigned = new UnsignedLostNodes({ ...context, ...ports });
+  return { unsigned, lostNodes: new LostNodes({ ...context, ...ports, mesh, own, unsigned }) };
 }
 
 function restoreModules(

@@ -26,6 +26,7 @@ import { preparedLostNodeSchema } from "./lost-files.ts";
 import type { LostNodes } from "./lost-nodes.ts";
 import type { MeshSource } from "./mesh-source.ts";
 import { emptyIfAbsent } from "./migrations/added-lists.ts";
+import { type UnsignedLostNodes, unsignedFieldsSchema } from "./migrations/lost-nodes.ts";
 import type { PinRestores, SavedStop } from "./ports.ts";
 import { lostNodesCollection, MESH, restorationCollection, restorationSchema } from "./records.ts";
 import { type AdoptOptions, type RestoreSource, restoreSourceSchema } from "./restore-source.ts";
@@ -49,6 +50,7 @@ const pendingRestoreSchema = z.object({
   /** The founding admin's signed choice of this machine, for that node or for the one that it was before new keys. */
   successor: z.unknown().optional(),
   lost: emptyIfAbsent(z.array(preparedLostNodeSchema)),
+  ...unsignedFieldsSchema.shape,
   clusters: meshContentSchema.shape.clusters,
   /** Only after new keys. A restore has them in its sealed content. */
   parts: savedPartsSchema.optional(),
@@ -92,6 +94,7 @@ export interface RestoreFinisherComponents {
   readonly parts: () => readonly BackupPart[];
   readonly pins: Pick<PinRestores, "activeStop" | "restoreSettings" | "restoreStop">;
   readonly lostNodes: Pick<LostNodes, "all" | "replaceWithSelf">;
+  readonly unsigned: Pick<UnsignedLostNodes, "publish">;
   readonly files: Pick<FileStore, "add">;
   readonly successors: Pick<Successors["log"], "publish">;
   readonly schedule: Pick<Schedule, "restore">;
@@ -208,11 +211,12 @@ export class RestoreFinisher implements Service {
 
   /** @returns the names of the parts that were skipped */
   async #finish(pending: PendingRestore): Promise<readonly string[]> {
-    const { adopt, files, lostNodes, mesh, pins, schedule, successors } = this.#components;
+    const { adopt, files, lostNodes, mesh, pins, schedule, successors, unsigned } = this.#components;
     await pins.restoreSettings(pending.settings);
     const signedRestore = await this.#components.signedRestore();
     const saved = signedRestore?.savedParts() ?? pending.parts ?? {};
     const skippedParts = await this.#restoreParts({ ...saved, clusters: pending.clusters });
+    await unsigned.publish(pending, saved);
     for (const { text } of pending.lost) await storeBackupFile(files, text, this.#stopped.signal);
     await mesh.transact((transaction) => {
       for (const { record } of pending.lost) transaction.put(lostNodesCollection, record.id, record);
@@ -225,7 +229,7 @@ export class RestoreFinisher implements Service {
     await schedule.restore(pending.schedule);
     await successors.publish(pending.successor);
     // A takeover starts outputs, so after an emergency stop it is left to `MeshRestore`, which first signs the stop again.
-    const replaced = pending.lost.find(({ record }) => record.name === pending.replaces)?.record;
+    const replaced = lostNodes.all().find(({ name }) => name === pending.replaces);
     if (replaced !== undefined && saved[STOPS_PART] === undefined)
       await lostNodes.replaceWithSelf(replaced.id, "restore");
     const isCurrent = pending.from.rekeyingNode !== undefined;

@@ -1,5 +1,5 @@
 import { defineCollection, type ReadonlyDocument } from "@pi-controller/document";
-import { savedNodeSchema } from "@pi-controller/feature/backup";
+import { type SavedNode, savedNodeSchema } from "@pi-controller/feature/backup";
 import {
   type NodeId,
   nodeIdSchema,
@@ -151,25 +151,31 @@ export const lostNodeRecordSchema = savedNodeSchema.extend({
   signature: z.string().max(200),
 });
 export type LostNodeRecord = z.infer<typeof lostNodeRecordSchema>;
-/** The original mesh's nodes by their ids, until machines replace them. Any member can write here, so act only on `signedLostNodes`. */
+/** It has no file if it comes from `migrations/lost-nodes.ts`. */
+export type ListedNode = Omit<LostNodeRecord, "file" | "signature"> & Partial<Pick<LostNodeRecord, "file">>;
+/** The original mesh's nodes by their ids, until machines replace them. Any member can write here, so act only on `LostNodes.all`. */
 export const lostNodesCollection = defineCollection({
   name: "lost-nodes",
   backup: { part: "machines" },
-  schema: lostNodeRecordSchema,
+  schema: lostNodeRecordSchema.or(savedNodeSchema),
 });
 
-/** Sorted by name. A copy of a record under another key does not count. */
+/** A copy of a record under another key does not count. */
+export function listedLostNodes(mesh: ReadonlyDocument): (LostNodeRecord | SavedNode)[] {
+  const records = mesh.collection(lostNodesCollection);
+  return [...new Set(records.all().map(({ id }) => id))].flatMap((id) => {
+    const record = records.get(id);
+    return record?.id === id ? [record] : [];
+  });
+}
+
 export function signedLostNodes(
   mesh: ReadonlyDocument,
   trust: { readonly view: Pick<TrustView, "authority"> },
 ): LostNodeRecord[] {
-  const records = mesh.collection(lostNodesCollection);
-  return [...new Set(records.all().map(({ id }) => id))]
-    .flatMap((id) => {
-      const record = records.get(id);
-      return record?.id === id && isSigned("lost node", record, trust.view.authority) ? [record] : [];
-    })
-    .sort((one, other) => (one.name < other.name ? -1 : 1));
+  return listedLostNodes(mesh)
+    .filter((record) => "signature" in record)
+    .filter((record) => isSigned("lost node", record, trust.view.authority));
 }
 
 /**

@@ -220,6 +220,10 @@ describe("statement signers", () => {
     expect(refusal(sign(member(third, undefined, { version: 2 ** 48 }), [authority]))).toBeUndefined();
   });
 
+  it("tell a mesh that this release has founded from an earlier one", () => {
+    expect(mesh.trust.view.foundingFormat).toBe(1);
+  });
+
   it("are rooted only in the genesis that matches the mesh id", () => {
     const other = sign(
       {

@@ -50,6 +50,8 @@ const lineage = statementLineageSchema.optional();
 export const genesisSchema = z.object({
   kind: z.literal("genesis"),
   version: z.literal(1),
+  /** Absent if 0.4.0 or earlier has founded the mesh. Only such a mesh can have the unsigned records of those releases. */
+  format: z.int().min(1).optional(),
   issuedAt: timestampSchema,
   meshName: nodeNameSchema,
   /** A free-form name. */

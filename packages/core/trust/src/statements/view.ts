@@ -32,6 +32,8 @@ export interface TrustView {
   readonly meshName: string;
   /** The time zone that the mesh was founded with. An admin may have set another since. */
   readonly foundingTimeZone: string | undefined;
+  /** The `format` of the genesis. */
+  readonly foundingFormat: number | undefined;
   readonly meshDisplayName: string | undefined;
   /** Ed25519, raw. */
   readonly authority: Uint8Array;
@@ -161,13 +163,9 @@ export function viewOf(
   for (const user of keepers) users.set(user.id, user);
   return {
     meshId,
-    meshName: genesis.statement.meshName,
-    foundingTimeZone: genesis.statement.timeZone,
-    meshDisplayName: genesis.statement.displayName,
-    authority: fromBase64Url(genesis.statement.authority) ?? new Uint8Array(),
+    ...fromGenesis(genesis.statement),
     rootCertificate:
       rootReplacement?.certificate ?? cancelledReplacement?.previous ?? genesis.statement.rootCertificate,
-    foundingRootCertificate: genesis.statement.rootCertificate,
     rootReplacement,
     cancelledReplacement,
     rootReports: indexed(all("root-report"), "node", isOfMember),
@@ -199,6 +197,17 @@ export function viewOf(
     keptSignatures: listsInEffect(all("kept-signatures"), ended),
     usesOf: (joinToken) => uses.get(joinToken) ?? 0,
     tokenLabelsOf: (node) => tokenThatAdmitted(members.get(node), joinTokens)?.labels ?? {},
+  };
+}
+
+function fromGenesis(genesis: StatementOf<"genesis">) {
+  return {
+    meshName: genesis.meshName,
+    meshDisplayName: genesis.displayName,
+    authority: fromBase64Url(genesis.authority) ?? new Uint8Array(),
+    foundingFormat: genesis.format,
+    foundingRootCertificate: genesis.rootCertificate,
+    foundingTimeZone: genesis.timeZone,
   };
 }
 

@@ -2,6 +2,7 @@ import { type StateSamples, secretsSample, stateSample } from "@pi-controller/fe
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { clusterKeysFormat } from "../clusters/cluster-restores.ts";
 import type { manifest } from "../manifest.ts";
+import { lostHistoryFormat } from "../migrations/lost-nodes.ts";
 import { moveFormat, type PendingRestore, pendingRestoreFormat } from "../pending-restore.ts";
 import { type Progress, progressFormat } from "../rekeying/progress.ts";
 import { restoreContentFormat } from "../restoring/content.ts";
@@ -34,6 +35,10 @@ export const stateSamples: StateSamples<typeof manifest> = {
   restored: stateSample(pendingRestoreFormat, [restore, { ...restore, replaces: "shed" }]),
   restoreContent: stateSample(restoreContentFormat, [content, { ...content, token: "pic_token" }]),
   move: stateSample(moveFormat, [move, { ...move, stop: { by: "ada", reason: "smoke" } }]),
+  lostHistory: stateSample(lostHistoryFormat, [
+    { node, device: "door" },
+    { node, device: "gate" },
+  ]),
   rekeying: stateSample(progressFormat, [
     progress,
     { ...progress, nodes: [{ id: node, name: "shed", isChosen: true }] },

@@ -87,7 +87,7 @@ export function newFoundation(mesh: NewFoundation): Foundation {
   const authorityPublicKey = toBase64Url(publicKeyOfSeed(seed));
   const names = displayName === undefined ? { meshName } : { meshName, displayName };
   const founded = { ...names, ...(timeZone && { timeZone }), authority: authorityPublicKey, rootCertificate };
-  const genesis = signer.sign({ kind: "genesis", version: 1, ...founded }, [authorityKey]);
+  const genesis = signer.sign({ kind: "genesis", version: 1, format: 1, ...founded }, [authorityKey]);
   return {
     signer,
     authority: authorityKey,

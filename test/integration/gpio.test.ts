@@ -161,7 +161,7 @@ describe("a pin of another node", () => {
 });
 
 describe("a disabled user", () => {
-  it("cannot drive pins through any peer or credential, and their pins can be taken over", async () => {
+  it("cannot drive pins through any peer or credential, and their pins stay reserved until an admin releases them", async () => {
     const [first, second, third] = peers;
     const owner = await nodeOf(second);
     const olga = await addUser(first, "olga", ["operator"]);
@@ -195,12 +195,12 @@ describe("a disabled user", () => {
       const codes = await Promise.all(clients.map((client) => codeOf(client.gpio.write(id, write))));
       return codes.every((code) => code === "UNAUTHENTICATED") && (await withSession()).status === 401;
     });
-    // Her earlier requests are no longer granted, and her existing grants pass to the admin.
+    // Her earlier requests are no longer granted, and her existing grants stay.
     const admin = clientOf(second);
     await clientOf(first).gpio.release(pump.id, { token: tokenOf(pump) });
     expect(
       (await admin.gpio.list()).items.map(({ resource, holder }) => [resource, holder.userName]),
-    ).toEqual([["GPIO17", first.access.userName]]);
+    ).toEqual([["GPIO17", "olga"]]);
     expect((await admin.gpio.get(id)).observed.value?.level).toBe("high");
     await admin.gpio.release(id, { force: true });
     const next = await reserveInput(admin, owner, "GPIO17");

@@ -110,8 +110,8 @@ export const cli: FeatureCli = {
       columns,
       hasTimes: ({ state }) => hasTimes(state),
       note: (device) => [safetyNote(device) ?? [], warningLines(device)].flat().join("\n") || null,
-      pending: async (_client, { output }) => pendingLines(output),
     }),
+    command([createDevice, updateDevice], { pending: async (_client, { output }) => pendingLines(output) }),
     command(createDevice, {
       negatedFlags: NOT_PENDING,
       call: (client, input) => savePending((field) => client.call(createDevice, { ...field, ...input })),

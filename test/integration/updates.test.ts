@@ -105,7 +105,7 @@ describe.skipIf(skipWithout(capabilities.repositories))("updates", () => {
       await enable({ releaseKey: otherKey.publicKey });
       const restore = await saveBackupPart(mesh);
       await mesh.call(disableUpdates, {});
-      expect(await restore(password)).toEqual(["updates"]);
+      expect(await restore(password)).toEqual(["checks"]);
       expect(await status()).toMatchObject({ enabled: true, keyFingerprint: otherKey.fingerprint });
     });
   });

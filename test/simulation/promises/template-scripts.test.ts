@@ -3,7 +3,7 @@ import { sleep } from "@pi-controller/runtime";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { SupervisedRunner } from "../../../packages/features/jobs/src/runner/supervised-runner.ts";
 import { Applier } from "../../../packages/features/templates/src/applier.ts";
-import { expectNodes, home, inLab, label, save } from "./template-lab.ts";
+import { createOwn, expectNodes, home, inLab, label, labels, save } from "./template-lab.ts";
 
 const printing = (value: number) => ({
   name: "load",
@@ -82,6 +82,29 @@ it("a template's script output can be switched, and its command ends with the no
     await home.slowly(label({}));
     await expectServices();
     await expectNodes();
+  }));
+
+it("a template's script output refuses an on once its node has lost the label, and stays off when that is back", () =>
+  inLab(async () => {
+    await saveFor(home.shed, { name: "load", kind: "switch", source: "command", command: "true" });
+    const switchOn = () => home.send("POST devices/pi-b-load/state", { value: "on" });
+    await home.slowly(home.until(switchOn));
+    await home.slowly(label({}));
+    await expectServices();
+    await home.slowly(home.wait(2_000));
+    await expect(home.slowly(switchOn())).rejects.toThrow("nobody has signed it");
+    await home.slowly(label(labels));
+    await expectState({ status: "ok", values: { on: 0 } });
+  }));
+
+it("a user's script output refuses an on once its job has been deleted", () =>
+  inLab(async () => {
+    await createOwn({ name: "pi-b-load", kind: "switch", source: "command", command: "true" });
+    const switchOn = () => home.send("POST devices/pi-b-load/state", { value: "on" });
+    await home.slowly(home.until(switchOn));
+    await home.slowly(home.send("DELETE jobs/sensor-pi-b-load"));
+    await home.slowly(home.wait(2_000));
+    await expect(home.slowly(switchOn())).rejects.toThrow("nobody has signed it");
   }));
 
 it("a node that may not run a template's script output can leave the template", () =>

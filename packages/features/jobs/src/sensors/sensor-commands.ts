@@ -101,10 +101,13 @@ export class SensorCommands {
       if ("run" in status) {
         const revision = this.#jobOf(command.sensor)?.revision;
         yield* followRun(this.#components, { command, run: status.run, sinceSeconds }, signal);
+        const job = this.#jobOf(command.sensor);
         // New secrets replace the run, which is no failure.
-        const isReplaced = this.#jobOf(command.sensor)?.revision !== revision;
+        const isReplaced = job?.state === "active" && job.revision !== revision;
         expectedByMs = isReplaced ? clock.monotonic() + STARTS_WITHIN_MS : 0;
         shown = undefined;
+        // An output accepts commands until it hears that its service is gone.
+        if (job?.state !== "active") continue;
       } else if (status.problem !== shown && (status.isDefinite || clock.monotonic() >= expectedByMs)) {
         shown = status.problem;
         yield { problem: status.problem };

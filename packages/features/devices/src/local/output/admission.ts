@@ -52,6 +52,22 @@ export class Admission {
     throw refusalOf(this.#name, lockout);
   }
 
+  /** Whether it is a person's "on" for a script whose service may be about to start. */
+  isEarly(request: DeviceCommand, actor: Actor): boolean {
+    const { pin, record } = this.#components;
+    if (actor.type === "rule" || pin.held?.remote?.service?.isStarting !== true) return false;
+    return targetOf(record(), request, pin.position) > 0;
+  }
+
+  /** The command is not given yet, so a refusal leaves nothing to run later. @throws MeshError UNAVAILABLE if another came meanwhile */
+  async awaitService(): Promise<void> {
+    const { intent, pin } = this.#components;
+    const { latest } = intent.commands;
+    await pin.held?.remote?.service?.started();
+    if (intent.commands.latest !== latest)
+      throw new MeshError("UNAVAILABLE", `${this.#name} got a later command while its script was starting`);
+  }
+
   /** Includes a command that has not reached the pin, so that two toggles in a row cancel out. */
   get nextPosition(): Position {
     const { position } = this.#components.pin;

@@ -199,6 +199,7 @@ export class OutputController implements Controller {
    *   the hardware's errors
    */
   async operate(request: DeviceCommand, actor: Actor): Promise<DeviceState> {
+    if (this.#admission.isEarly(request, actor)) await this.#admission.awaitService();
     const target = targetOf(this.#record, request, this.#pin.position);
     if (actor.type === "rule" && this.#hold.isHeld) {
       if (target === 0) return this.#state;

@@ -16,6 +16,8 @@ export interface RemoteSwitch {
   readonly ownLimitMs: number;
   /** Whether a stop applies, or it has yet to confirm an "off". */
   readonly isDueOff: boolean;
+  /** Only a script has one. `started` waits briefly, and never rejects. */
+  readonly service?: { readonly isStarting: boolean; started(): Promise<void> };
   /** Waits briefly for `reported`. Never rejects. */
   firstReport(): Promise<void>;
   /** Makes the reported value the wanted one, without a command to the device. */

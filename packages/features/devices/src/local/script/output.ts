@@ -154,6 +154,10 @@ export class ScriptOutput implements RemoteSwitch {
     else if (this.#failsSafe && !didFailSafe) this.#requests.renew();
   }
 
+  get service(): Requests {
+    return this.#requests;
+  }
+
   get reported(): number | undefined {
     return this.#requests.confirmed;
   }
@@ -181,8 +185,8 @@ export class ScriptOutput implements RemoteSwitch {
   }
 
   demandReachable(): void {
-    const { outage } = this.#requests;
-    if (outage !== undefined) throw unavailable(outage);
+    const { isRunning, outage = "The command is not running yet" } = this.#requests;
+    if (!isRunning) throw unavailable(outage);
   }
 
   demandConfirmed(): void {

@@ -12,6 +12,8 @@ interface Components extends Pick<DevicesContext, "clock" | "logger" | "now"> {
 
 /** Renewals within one lease, so that a late one does not end it. */
 const RENEWALS = 5;
+/** How long a person's "on" waits for the service. With the wait for its outcome, that fits into a request of the API. */
+const START_WITHIN_MS = 3_000;
 const LAPSED = "It was switched off, because its node stopped responding";
 
 /** The wanted value of an output's command, and what has become of it. The service repeats a request until it succeeds. */
@@ -75,11 +77,23 @@ export class Requests {
 
   /** Resolves once the latest request has an outcome or was replaced, or the time is up. */
   async settled(withinMs: number): Promise<void> {
-    if (this.#outcome !== "pending") return;
     const wanted = this.#wanted;
+    await this.#until(() => this.#outcome !== "pending" || this.#wanted !== wanted, withinMs);
+  }
+
+  started(): Promise<void> {
+    return this.#until(() => !this.isStarting, START_WITHIN_MS);
+  }
+
+  get isStarting(): boolean {
+    return !this.isRunning && this.problem === undefined;
+  }
+
+  async #until(holds: () => boolean, withinMs: number): Promise<void> {
+    if (holds()) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     const check = (): void => {
-      if (this.#outcome !== "pending" || this.#wanted !== wanted) resolve();
+      if (holds()) resolve();
     };
     this.#waiters.add(check);
     await unlessLate(this.#components.clock, withinMs, promise, async () => undefined);

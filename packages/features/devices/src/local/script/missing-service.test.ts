@@ -60,3 +60,12 @@ it("an on that waits for a script's service does not undo a later off", async ()
   await startService();
   expect([await Promise.all(switching), values]).toEqual([["refused", "done"], [0]]);
 });
+
+it("a script output that nothing has set recovers once its service runs, and is told nothing", async () => {
+  const { emit, home, startService, values } = await start();
+  emit({ problem: "The command is not running" });
+  await home.run();
+  expect(home.state("screen").status).toBe("failed");
+  await startService();
+  expect([home.state("screen").status, values]).toEqual(["ok", []]);
+});

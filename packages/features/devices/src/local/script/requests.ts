@@ -107,6 +107,8 @@ export class Requests {
   take(result: CommandResult): void {
     if ("send" in result) {
       this.#send = result.send;
+      // No request is going to succeed, and so end the failure.
+      if (this.#wanted === undefined) this.problem = undefined;
       this.#outcome = "pending";
       this.#transmit();
     } else if (this.#wanted !== undefined && result.request === `${this.#wanted.id}-0`) {

@@ -72,6 +72,19 @@ describe("a restore of the mesh", () => {
     expect(await jobNodes()).toEqual([c, b]);
   });
 
+  it("confirms the template's labels of a successor that is chosen later, and of no other node", async () => {
+    const { b, c, compare, mesh, restore, template } = await start();
+    const labels = { room: "hall" };
+    const backup = { ...BACKUP, resources: [{ ...spec, labels, jobNodes: [LOST] }] };
+    const open = (await restore(backup, choosing({}))).map((step) => step.name);
+    for (const node of ["b", "c"]) await mesh.describe(node, { labels });
+    const later = await compare(backup, choosing({ [LOST]: c }));
+    await mesh.run(applyAll(later.filter((step) => open.includes(step.name))));
+    await mesh.clock.advance(10_000);
+    const states = Object.fromEntries((await template()).nodes.map(({ node, state }) => [node, state]));
+    expect(states).toEqual({ [b]: "unsigned", [c]: "applied" });
+  });
+
   it("stops waiting for a lost node once the template has been saved without it", async () => {
     const { compare, mesh, restore } = await start();
     await restore(BACKUP, choosing({}));

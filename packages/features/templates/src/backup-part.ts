@@ -3,6 +3,7 @@ import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/
 import type { ResourceStore, Saved } from "@pi-controller/feature/resources";
 import type { NodeId } from "@pi-controller/schema";
 import type { TemplateSpec } from "./contract/index.ts";
+import type { Templates } from "./templates.ts";
 
 type Store = ResourceStore<TemplateSpec, unknown>;
 type Part = BackupPart<Saved<TemplateSpec>>;
@@ -18,7 +19,8 @@ interface Place {
  * Only a successor that a user has chosen gets a node's place, because any member can give itself a free name. A template does not
  * wait for that choice, so each place that is left becomes a step of its own.
  */
-export function withJobNodes(standard: Part, store: Store): Part {
+export function withJobNodes(standard: Part, templates: Templates): Part {
+  const { store } = templates;
   return {
     ...standard,
     async save() {
@@ -35,7 +37,9 @@ export function withJobNodes(standard: Part, store: Store): Part {
       const request = { ...given, successorOf: (node: NodeId) => given.successorOf(node, undefined) };
       const { differences = [], names = [] } = (await standard.compare?.(saved, request)) ?? {};
       const places = placesLeft(store, saved, request);
-      const steps = await Promise.all(places.map((place) => stepFor({ standard, store }, place, request)));
+      const steps = await Promise.all(
+        places.map((place) => stepFor({ standard, templates }, place, request)),
+      );
       return { names, differences: [...differences, ...steps] };
     },
   };
@@ -59,10 +63,11 @@ function placesLeft(
 }
 
 async function stepFor(
-  { standard, store }: { readonly standard: Part; readonly store: Store },
+  { standard, templates }: { readonly standard: Part; readonly templates: Templates },
   { node, nodeName, template }: Place,
   request: PartRestoreRequest,
 ): Promise<Difference> {
+  const { store } = templates;
   const step = { name: `${template} (${nodeName} in its jobNodes)`, change: "Put in the node's successor" };
   const successor = request.successorOf(node, undefined);
   if (successor === undefined)
@@ -85,6 +90,9 @@ async function stepFor(
       });
       for (const difference of compared?.differences ?? [])
         if ("apply" in difference) await difference.apply();
+      // The successor has the lost node's labels without a signature. A replacement signs them itself.
+      if (request.occasion === "restore")
+        await templates.confirmLabels(store.require(template).spec, request.context, [successor]);
     },
   };
 }

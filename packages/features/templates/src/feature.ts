@@ -44,5 +44,5 @@ export function templatesFeature(context: TemplatesContext, ports: TemplatesPort
     catchUp: (device) => follower.catchUp(device),
   } satisfies TemplatesFeature);
   const standard = feature.backupParts?.[0] as BackupPart<Saved<contract.TemplateSpec>>;
-  return { ...feature, backupParts: [withJobNodes(standard, store)] };
+  return { ...feature, backupParts: [withJobNodes(standard, templates)] };
 }

@@ -79,7 +79,7 @@ export class Templates {
         signedKind: "node-template",
         // A restored node gets its labels without a signature. A replacement signs them itself.
         afterRestore: async (spec, { context, occasion }) => {
-          if (occasion !== "replacement") await this.#confirm(this.#labelsToConfirm(spec, context), context);
+          if (occasion !== "replacement") await this.confirmLabels(spec, context);
         },
       },
       formerly: formerTemplates,
@@ -133,6 +133,11 @@ export class Templates {
     this.get(name, call);
     await this.store.edit(name, () => undefined, call, { isRenewed: true });
     return this.#onceApplied(name, call);
+  }
+
+  /** Signs the template's labels that nodes list. @param among all nodes by default @throws MeshError PERMISSION_DENIED */
+  async confirmLabels(spec: TemplateSpec, call: CallContext, among?: readonly NodeId[]): Promise<void> {
+    await this.#confirm(this.#labelsToConfirm(spec, call, among), call);
   }
 
   /** A description does not show the commands, so nobody can sign those of an edit that any member may have written. */
@@ -197,10 +202,10 @@ export class Templates {
   }
 
   /** Whoever saves a template confirms the nodes that the roster lists for it, as for an app. @throws MeshError PERMISSION_DENIED */
-  #labelsToConfirm(spec: TemplateSpec, { requester }: CallContext): LabelChange[] {
+  #labelsToConfirm(spec: TemplateSpec, { requester }: CallContext, among?: readonly NodeId[]): LabelChange[] {
     const { documents, labels, nodes } = this.#components;
     const selector = inLabelSyntax(spec.labels);
-    return nodes.all().flatMap((node) => {
+    return (among ?? nodes.all()).flatMap((node) => {
       const isFollowing = instancesAt(documents, node, spec.name) !== undefined;
       const unsigned = labelsToSign(selector, labels.labelsOf(node), isFollowing);
       if (unsigned.length > 0) demand(requester, { verb: "update", resource: "nodes", name: node });

@@ -92,7 +92,7 @@ it("a template's script output refuses an on once its node has lost the label, a
     await home.slowly(label({}));
     await expectServices();
     await home.slowly(home.wait(2_000));
-    await expect(home.slowly(switchOn())).rejects.toThrow("nobody has signed it");
+    await expect(home.slowly(switchOn())).rejects.toThrow(/template's labels.*jobNodes.*--command/);
     await home.slowly(label(labels));
     await expectState({ status: "ok", values: { on: 0 } });
   }));

@@ -126,7 +126,7 @@ export class SensorCommands {
     });
     if (job === undefined || !isDeepStrictEqual(commandOf(job.spec), command))
       return idle(
-        `nobody has signed it. Check it, and give it again with pictl devices update ${sensor} --command. If it is a template's, add this node to its jobNodes`,
+        `nobody has signed it. For a template's device, this node needs the template's labels and a place in its jobNodes: see pictl nodes templates list. For any other, check the command, and give it again with pictl devices update ${sensor} --command`,
       );
     if (job.state !== "active") return idle(`its job ${job.id} is ${job.state}`);
     const theft = theftOf(this.#components, job);

@@ -33,6 +33,13 @@ export function needsHardware(part: string, { code, field }: Refusal): boolean {
   );
 }
 
+/** Whether a view, rule or formula was refused because it reads a saved node as a device. Only a real machine brings that device back. */
+export function readsLostNode(problem: string, lostNodes: readonly string[]): boolean {
+  const missing = /no device named ([\w-]+)/.exec(problem)?.[1];
+  // The second name is for a node whose own name an added device has.
+  return lostNodes.some((name) => missing === name || missing === `${name.slice(0, 58)}-node`);
+}
+
 /** The error with which the temporary peer has refused an object. */
 export interface Refusal {
   readonly code: string;

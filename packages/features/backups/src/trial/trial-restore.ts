@@ -63,5 +63,8 @@ async function outcomeOf(components: Components, content: RestoreContent | undef
     isTrial: true,
     mustBeWhole: true,
   });
-  return verdictOf(findings);
+  return verdictOf(
+    findings,
+    lost.map(({ name }) => name),
+  );
 }

@@ -144,3 +144,12 @@ it("does not blame the simulated board for a rule that lacks another device", as
     failure("rules/dusk"),
   );
 });
+
+it.each([
+  ["passed", "there is no device named shed"],
+  ["passed", "there is no device named shed-node"],
+  ["failed", "there is no device named shed-2"],
+  ["failed", "shed has refused it"],
+])("has %s with the saved node shed if a view is refused because %s", (state, problem) => {
+  expect(verdictOf([{ part: "views", name: "hall", problem }], ["shed"]).state).toBe(state);
+});

@@ -1,5 +1,5 @@
 import type { TrialOutcome } from "../ports.ts";
-import { needsHardware, type Refusal } from "./limits.ts";
+import { needsHardware, type Refusal, readsLostNode } from "./limits.ts";
 
 const MAX_PROBLEM_LENGTH = 500;
 
@@ -16,9 +16,15 @@ export interface Finding {
   readonly isTooLarge?: boolean | undefined;
 }
 
-/** A trial passes if each finding is due to a limit of backups or of the temporary peer. Its outcome then names those objects. */
-export function verdictOf(findings: readonly Finding[]): TrialOutcome {
-  const untried = new Set(findings.filter(isBeyondTrial));
+/**
+ * A trial passes if each finding is due to a limit of backups or of the temporary peer. Its outcome then names those objects.
+ *
+ * @param lostNodes the names of the saved nodes
+ */
+export function verdictOf(findings: readonly Finding[], lostNodes: readonly string[] = []): TrialOutcome {
+  const untried = new Set(
+    findings.filter((each) => isBeyondTrial(each) || readsLostNode(each.problem, lostNodes)),
+  );
   // Iterating a set also visits what is added meanwhile, so this follows chains: a sensor, its formula, the formula's rule.
   for (const missing of untried) {
     for (const finding of findings) if (needs(finding, missing)) untried.add(finding);

@@ -9,7 +9,13 @@ import { takeOverLostNode } from "./lost-nodes.ts";
 import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
-import { MESH, restorationCollection, restoreProgressCollection, unfinishedRestore } from "./records.ts";
+import {
+  MESH,
+  restorationCollection,
+  restoreProgressCollection,
+  takeoversCollection,
+  unfinishedRestore,
+} from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
 import { targetProcedures } from "./targets/procedures.ts";
 import { waitForRecord } from "./wait-for-record.ts";
@@ -54,30 +60,11 @@ export function backupProcedures(components: BackupProceduresComponents): readon
   ];
 }
 
-function restoreProcedures({
-  calls,
-  clock,
-  documents,
-  lostNodes,
-  makeWayFor,
-  nodes,
-  restore,
-  successors,
-}: BackupProceduresComponents): readonly Implementation[] {
+function restoreProcedures(components: BackupProceduresComponents): readonly Implementation[] {
+  const { clock, documents, lostNodes, restore } = components;
   const continueRestore = async (call: CallContext): Promise<void> => {
     if (unfinishedRestore(documents.mesh) !== undefined) (await restore.load()).continueWithoutSecrets(call);
   };
-  /** Whether the machine has taken over without a signed choice, as when the request for that was interrupted. */
-  const lacksOnlyChoice = ({
-    lostNode,
-    node,
-  }: {
-    readonly lostNode: string;
-    readonly node: NodeId;
-  }): boolean =>
-    unfinishedRestore(documents.mesh) !== undefined &&
-    successors.find(lostNode) === undefined &&
-    nodes.nameOf(node) === lostNode;
   return [
     implement(contract.getRestore, async (_, call) => (await restore.load()).status(call)),
     implement(contract.continueRestore, async (secrets, call) =>
@@ -85,20 +72,7 @@ function restoreProcedures({
     ),
     implement(contract.dismissRestore, async (_, call) => (await restore.load()).dismiss(call)),
     implement(contract.replaceLostNode, async (request, call) => {
-      const lost = lostNodes.all().find(({ name }) => name === request.lostNode);
-      // It is signed first, so that nothing changes for a login that cannot sign.
-      const choice = await successors.prepare({ name: request.lostNode, node: request.node }, call);
-      if (lost !== undefined) await makeWayFor(request.node, lost, call);
-      const result =
-        lost === undefined && lacksOnlyChoice(request)
-          ? { reservations: 0, problems: [] }
-          : await calls.call(takeOverLostNode, request, call).catch(async (error: unknown) => {
-              // A slow machine still takes over, and the lost node is then no longer listed.
-              if (error instanceof MeshError && error.code === "DEADLINE_EXCEEDED")
-                await successors.log.publish(choice);
-              throw error;
-            });
-      await successors.log.publish(choice);
+      const result = await replaceNode(components, request, call);
       await continueRestore(call);
       return result;
     }),
@@ -111,6 +85,46 @@ function restoreProcedures({
       await continueRestore(call);
     }),
   ];
+}
+
+/** @throws MeshError FAILED_PRECONDITION if the machine has replaced another node; as `LostNodes.replaceWithSelf` */
+export async function replaceNode(
+  { calls, documents, lostNodes, makeWayFor, nodes, successors }: BackupProceduresComponents,
+  request: { readonly lostNode: string; readonly node: NodeId },
+  call: CallContext,
+): Promise<contract.ReplacementResult> {
+  const { lostNode, node } = request;
+  const lost = lostNodes.all().find(({ name }) => name === lostNode);
+  if (lost === undefined && successors.find(lostNode)?.spec.node === node)
+    return { reservations: 0, problems: [] };
+  // A node that has moved to new keys has a takeover, but no choice.
+  const takeovers = documents.node(node).collection(takeoversCollection);
+  const hasOtherPlace =
+    successors.all().some(({ spec }) => spec.node === node && spec.name !== lostNode) ||
+    (lost !== undefined && takeovers.get(lost.id) === undefined && takeovers.all().length > 0);
+  if (hasOtherPlace) {
+    const message = `${nodes.nameOf(node)} has already taken the place of another lost node. Add a Pi for ${lostNode}, and choose that one`;
+    throw new MeshError("FAILED_PRECONDITION", message);
+  }
+  // A machine has taken over without a signed choice if the request for that was interrupted, or came before choices were signed.
+  const lacksOnlyChoice =
+    unfinishedRestore(documents.mesh) !== undefined &&
+    successors.find(lostNode) === undefined &&
+    nodes.nameOf(node) === lostNode;
+  // It is signed first, so that nothing changes for a login that cannot sign.
+  const choice = await successors.prepare({ name: lostNode, node }, call);
+  if (lost !== undefined) await makeWayFor(node, lost, call);
+  const result =
+    lost === undefined && lacksOnlyChoice
+      ? { reservations: 0, problems: [] }
+      : await calls.call(takeOverLostNode, request, call).catch(async (error: unknown) => {
+          // A slow machine still takes over, and the lost node is then no longer listed.
+          if (error instanceof MeshError && error.code === "DEADLINE_EXCEEDED")
+            await successors.log.publish(choice);
+          throw error;
+        });
+  await successors.log.publish(choice);
+  return result;
 }
 
 function kitProcedures(components: BackupProceduresComponents): readonly Implementation[] {

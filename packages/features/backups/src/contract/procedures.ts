@@ -119,7 +119,7 @@ export const replaceLostNode = procedure({
   name: "backups.replace-node",
   summary: "Give a node the name, devices, rules and settings of a lost node",
   description:
-    "For a mesh that was restored from a backup. The list of backups names the candidates in `lostNodes`. Rules, jobs and settings follow in the background: see `backups.restore-status`.",
+    "For a mesh that was restored from a backup. The list of backups names the candidates in `lostNodes`. A machine can replace only one of them. Rules, jobs and settings follow in the background: see `backups.restore-status`.",
   input: replacementSchema,
   output: replacementResultSchema,
   right: { verb: "update", resource: "backups" },

@@ -157,6 +157,7 @@ export const slowTests: readonly string[] = [
   "test/integration/clusters.test.ts",
   "test/integration/damaged-files.test.ts",
   "test/integration/dead-card.test.ts",
+  "test/integration/lost-nodes.test.ts",
   "test/integration/duplicate.test.ts",
   "test/integration/ended-access.test.ts",
   "test/integration/enrolment.test.ts",

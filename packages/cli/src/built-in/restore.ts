@@ -17,7 +17,10 @@ If it is wired like one of them, give it that node's name and devices: pictl bac
 `;
 
 const flags = {
-  node: { value: "ADDRESS", help: "The node that is not set up yet (default: this machine)" },
+  node: {
+    value: "ADDRESS",
+    help: "The node that is not set up yet (default: this machine). A new node cannot be verified from another machine, so run this on that Pi",
+  },
   user: { value: "NAME", help: "An admin of the mesh; prompted for if omitted" },
   forgotten: { help: "Set a new password for the admin, if the old one is forgotten" },
   replaces: {

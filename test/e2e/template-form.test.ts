@@ -11,7 +11,7 @@ const cleanup = new Cleanup();
 afterAll(() => cleanup.run());
 
 describe.skipIf(skipWithout(capabilities.browser))("the form of a node template", () => {
-  it("lets a ticked node trigger the template's jobs", async () => {
+  it("shows the template's commands, and lets a ticked node trigger its jobs", async () => {
     const [peer] = await startMesh(cleanup, 1);
     const node = await nodeOf(peer);
     async function send(method: string, path: string, body: object): Promise<void> {
@@ -28,13 +28,17 @@ describe.skipIf(skipWithout(capabilities.browser))("the form of a node template"
     };
     await send("PUT", "node-templates/bench", {
       labels,
-      devices: [{ name: "wish", kind: "switch", virtual: true }],
+      devices: [
+        { name: "wish", kind: "switch", virtual: true },
+        { name: "load", kind: "sensor", source: "command", command: "echo 41" },
+      ],
       rules: [rule],
     });
 
     const { page } = await openAsAdmin(cleanup, await launchBrowser(cleanup), peer, { path: "/templates" });
     await page.getByRole("button", { name: /^Edit.* bench/ }).click();
     await page.getByRole("group", { name: "Nodes that may trigger its jobs" }).getByRole("checkbox").check();
+    expect(await page.getByText("load runs").allTextContents()).toEqual(["load runs echo 41"]);
     await expectAccessible(page, "a template that runs jobs");
     await page.getByRole("button", { name: "Save template" }).click();
     await expect

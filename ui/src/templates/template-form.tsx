@@ -56,6 +56,13 @@ export const templateResource = resourceOf({
           <Targets labels={labels} template={template} />
           <EntryList legend="Devices" entries={draft.devices} onChange={(devices) => change({ devices })} />
           <EntryList legend="Rules" entries={draft.rules} onChange={(rules) => change({ rules })} />
+          {entries.devices.map(({ command, name }: Entry) =>
+            typeof command === "string" ? (
+              <p key={name}>
+                {name} runs <code class="block">{command}</code>
+              </p>
+            ) : null,
+          )}
           {(needsJobNodes(entries) || jobNodes.length > 0) && (
             <JobNodes labels={labels} chosen={jobNodes} onChange={(jobNodes) => change({ jobNodes })} />
           )}

@@ -31,7 +31,7 @@ const SETTLE_MS = 1_000;
 /**
  * @param options.isFinal for a kind whose resources cannot change, and stay deleted
  * @param options.hasContents for a kind whose backups need contents that the specs only name. Its own tests restore those
- * @param options.hasOwnUndo for a kind that an undo or a conflict does not simply store again. Its own tests cover those
+ * @param options.hasOwnUndo for a kind that an undo, a conflict or a backup does not simply store again. Those cases are left out
  */
 export function describeKind<Spec extends object>(
   kind: Pick<ResourceKind<Spec>, "kind" | "nameOf" | "noun">,

@@ -22,6 +22,7 @@ import { createRule, updateRule } from "@pi-controller/rules/contract";
 import { type Rule, rulesAllow } from "@pi-controller/schema";
 import { sensorsFeature } from "@pi-controller/sensors";
 import type { TemplatesFeature, TemplatesPorts } from "@pi-controller/templates";
+import { wasUserStolen } from "@pi-controller/trust";
 import { type ViewsFeature, viewsFeature } from "@pi-controller/views";
 import { DEVICE_RESOURCES } from "../device-references/mappers.ts";
 import { DeviceReferences } from "../device-references/references.ts";
@@ -185,7 +186,7 @@ function requestPorts(
     reportUrls: {
       signer,
       apiUrls: () => member.expectedApiUrls(),
-      isActiveUser: (id) => isActiveUser(member, id) || isRetired(member, id),
+      isInForce: (userId, atMs) => isInForce(member, userId, atMs),
     },
   };
 }
@@ -215,11 +216,7 @@ function nameReferences({ trust }: Member, views: ViewsFeature): NonNullable<Dev
   };
 }
 
-/** What such a user has set up goes on. */
-function isRetired({ trust }: Member, userId: string): boolean {
-  return trust.view.formerUsers?.get(userId) === "retired";
-}
-
-function isActiveUser({ trust }: Member, id: string): boolean {
-  return trust.view.users.get(id)?.disabled === false;
+function isInForce({ trust: { view } }: Member, userId: string, atMs: number): boolean {
+  const isTrusted = view.users.get(userId)?.disabled === false || view.formerUsers?.get(userId) === "retired";
+  return isTrusted && !wasUserStolen(view, userId, atMs);
 }

@@ -89,7 +89,7 @@ it(
 );
 
 it(
-  "a report URL outlasts its creator, unless their access was stolen",
+  "a report URL outlasts its creator's access, but ends for good after a theft",
   inNewHome(async () => {
     const { first, password } = home;
     await pictl(AIR);
@@ -104,9 +104,13 @@ it(
     const report = (): Promise<Response> =>
       home.slowly(fetch(`${first.url}${new URL(url).pathname}&PASSKEY=AB&value=7`));
     expect((await report()).status).toBe(200);
-    await pictl(`users delete ${id} --yes --file ${file({ password })}`);
+    const update = (change: object) => home.send(`PATCH users/${id}`, { ...change, password });
+    await update({ disabled: true });
     expect((await report()).status).toBe(200);
-    await pictl(`users delete ${id} --stolen --yes --file ${file({ password })}`);
+    await update({ disabled: true, stolen: true });
+    expect((await report()).status).toBe(401);
+    await update({ newPassword: randomUUID() });
+    await update({ disabled: false });
     expect((await report()).status).toBe(401);
     expect(await pictl("devices url-status air")).toContain("no longer works");
   }),

@@ -177,8 +177,8 @@ export interface SensorCommands {
 export interface ReportUrlPorts extends Pick<MeshContext, "signer"> {
   /** The URLs of this node's API. */
   readonly apiUrls: () => readonly string[];
-  /** False for a user who was disabled or deleted after a theft. */
-  readonly isActiveUser: (id: string) => boolean;
+  /** Whether what a user set up at that time goes on. It does not after a theft, or if an earlier release has ended their access. */
+  readonly isInForce: (userId: string, atMs: number) => boolean;
 }
 
 export interface BlockingRule {

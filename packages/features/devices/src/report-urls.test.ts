@@ -277,7 +277,7 @@ describe("the report URL of a user who is removed", () => {
   it("stops, and is left out of backups", async () => {
     const { home, kim, report } = await startWithKim();
     home.inactiveUsers.add(kim);
-    await expect(report()).rejects.toThrow("its creator was disabled or deleted after a theft");
+    await expect(report()).rejects.toThrow("it ended with its creator's access");
     expect(await home.feature().backupParts?.[1]?.save()).toBeUndefined();
   });
 });

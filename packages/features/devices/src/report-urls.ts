@@ -29,7 +29,7 @@ interface Placed {
 
 /** Short, because weather stations have little room for a path. */
 const KEY_BYTES = 16;
-const LAPSED = "The report URL no longer works, because its creator was disabled or deleted after a theft";
+const LAPSED = "The report URL no longer works, because it ended with its creator's access. Create a new one";
 
 /** A key belongs to a device's id, so a later device of the same name does not inherit it. */
 const keySchema = z.object({
@@ -254,8 +254,8 @@ export class ReportUrls implements Service {
     return catalog.entries().find(({ record }) => record.id === id)?.info;
   }
 
-  #hasLapsed({ userId }: Key): boolean {
-    return userId !== null && !this.#components.isActiveUser(userId);
+  #hasLapsed({ createdAt, userId }: Key): boolean {
+    return userId !== null && !this.#components.isInForce(userId, Date.parse(createdAt));
   }
 
   #records(): readonly DeviceRecord[] {

@@ -247,7 +247,7 @@ export class DeviceMesh {
       userMay: (user, access) => this.mesh.users.signer(user).requester.refusal(access) === undefined,
       reportUrls: {
         apiUrls: () => ["https://192.0.2.1:8443"],
-        isActiveUser: (id) => !this.inactiveUsers.has(id),
+        isInForce: (id) => !this.inactiveUsers.has(id),
         signer: simulatedSigner(this.id(node)),
       },
       ruleUses: () => this.ruleUses,

@@ -160,10 +160,12 @@ export class Intents {
     const claims = claimsOf(text);
     const { cred, iat, node, sub } = claims;
     const kept = findKept(text, claims, view);
-    const signer = kept?.author ?? this.recallUser(sub, cred);
+    const isUserStolen = wasUserStolen(view, sub, iat * 1_000);
+    // Enabling the user again must not bring back what the thief has signed.
+    const signer = isUserStolen ? undefined : (kept?.author ?? this.recallUser(sub, cred));
     return {
       signer,
-      isUserStolen: wasUserStolen(view, sub, iat * 1_000),
+      isUserStolen,
       holdsRole: (role) => signer !== undefined && holdsRole(signer.rules, role, view),
       userId: sub,
       node,

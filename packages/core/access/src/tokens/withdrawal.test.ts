@@ -145,6 +145,14 @@ describe("a kept signature", () => {
     expect([await allows(bySession), intents.recall(bySession).isUserStolen]).toEqual([false, true]);
   });
 
+  it("has no signer once its stolen author is enabled again", async () => {
+    const { ada, bySession, change, intents } = await setUp();
+    await change({ disabled: true }, { ...ada, stolen: true });
+    await change({ newPassword });
+    await change({ disabled: false });
+    expect(intents.recall(bySession).signer).toBeUndefined();
+  });
+
   it("gives no right to a new object with the name of a deleted one", async () => {
     const { allows, bySession, change, mesh, trust } = await setUp();
     await change({ disabled: true });

@@ -37,6 +37,13 @@ export class ReportUrlRecovery {
       }));
   }
 
+  /** A published key replaces its sensor's earlier one, even if it has stopped after a theft. */
+  ofNode(node: NodeId, earlier: readonly SavedKey[]): SavedKey[] {
+    const published = this.#components.urls.published().filter(({ sensor }) => sensor.node === node);
+    const others = earlier.filter(({ device }) => published.every(({ key }) => key.device !== device));
+    return [...this.toSave(node), ...others];
+  }
+
   /** A key that was revoked or replaced since does not come back. */
   compare(saved: readonly SavedKey[], request: PartRestoreRequest): PartComparison {
     const { catalog, urls } = this.#components;

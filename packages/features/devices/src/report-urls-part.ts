@@ -4,7 +4,7 @@ import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { ResourceContext } from "@pi-controller/feature/resources";
 import { type Implementation, implement } from "@pi-controller/procedures";
 import { backgroundService, type Service } from "@pi-controller/runtime";
-import { MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError } from "@pi-controller/schema";
 import type { ReportUrlRequests } from "./api/report-url-requests.ts";
 import type { DeviceCatalog } from "./catalog.ts";
 import * as contract from "./contract/index.ts";
@@ -93,7 +93,6 @@ function backupPartOf(
   recovery: () => Promise<ReportUrlRecovery>,
   mayHaveKeys: () => boolean,
 ): BackupPart<SavedKey[]> {
-  const current = async (node?: NodeId) => (mayHaveKeys() ? (await recovery()).toSave(node) : []);
   return {
     name: "report-urls",
     description: "The URLs at which sensors report",
@@ -101,12 +100,11 @@ function backupPartOf(
     grantsAccess: true,
     schema: savedKeySchema.array(),
     async save() {
-      const saved = await current();
+      const saved = mayHaveKeys() ? (await recovery()).toSave() : [];
       return saved.length === 0 ? undefined : saved;
     },
     async ofNode({ id }, earlier = []) {
-      const keys = await current(id);
-      return [...keys, ...earlier.filter(({ device }) => keys.every((key) => key.device !== device))];
+      return mayHaveKeys() ? (await recovery()).ofNode(id, earlier) : earlier;
     },
     compare: async (saved, request) =>
       saved.length === 0 || request.stolen === true

@@ -202,14 +202,22 @@ describe("a recovery", () => {
     return remarks;
   }
 
-  async function replaceB(home: DeviceMesh, stolen: boolean): Promise<string[]> {
+  async function replaceB(
+    home: DeviceMesh,
+    stolen: boolean,
+    options: Partial<PartRestoreRequest> = {},
+  ): Promise<string[]> {
     const old = { id: home.id("b"), name: "b" };
     await home.run(1_000);
     home.mesh.crash("b");
     const earlier = await home.mesh.run(Promise.all(partsOf(home).map(async (part) => part.ofNode(old))));
     await home.mesh.remove("b");
     const saved = partsOf(home).map(async (part, index) => part.ofNode(old, earlier[index]));
-    return recover(home, await home.mesh.run(Promise.all(saved)), "c", { occasion: "replacement", stolen });
+    return recover(home, await home.mesh.run(Promise.all(saved)), "c", {
+      occasion: "replacement",
+      stolen,
+      ...options,
+    });
   }
 
   it("keeps a report URL through a restore", async () => {
@@ -222,6 +230,24 @@ describe("a recovery", () => {
       home.feature().acceptKeyedReport(url.split("/").at(-1) ?? "", async () => ({ value: 3 })),
     );
     expect(home.state("pond").values).toEqual({ value: 3 });
+  });
+
+  it("keeps a report URL that is older than a theft of the replacing user's access", async () => {
+    const { home, read, report } = await start();
+    await home.run(1_000);
+    home.stolenUntilMs.set(home.mesh.caller({ user: "kim" }).requester.userId ?? "", home.mesh.clock.now());
+    await replaceB(home, false, { context: home.mesh.caller({ user: "kim" }) });
+    await report("c", 2);
+    expect(await read()).toBe(2);
+  });
+
+  it("does not take a thief's report URL from an earlier backup into a replacement", async () => {
+    const { home } = await start();
+    await home.run(1_000);
+    const [, earlier] = await save(home);
+    home.stolenUntilMs.set(home.mesh.caller().requester.userId ?? "", home.mesh.clock.now());
+    expect(earlier).toHaveLength(1);
+    expect(await partsOf(home)[1]?.ofNode({ id: home.id("b"), name: "b" }, earlier)).toEqual([]);
   });
 
   it("keeps a report URL through the replacement of its node", async () => {
@@ -276,7 +302,7 @@ describe("the report URL of a user who is removed", () => {
 
   it("stops, and is left out of backups", async () => {
     const { home, kim, report } = await startWithKim();
-    home.inactiveUsers.add(kim);
+    home.stolenUntilMs.set(kim, Infinity);
     await expect(report()).rejects.toThrow("it ended with its creator's access");
     expect(await home.feature().backupParts?.[1]?.save()).toBeUndefined();
   });

@@ -39,6 +39,8 @@ const keySchema = z.object({
   /** Null if the creator is not one of the mesh's own users. */
   userId: z.string().nullable(),
   createdAt: timestampSchema,
+  /** When a restore gave it to that user. */
+  adoptedAt: timestampSchema.optional(),
 });
 type Key = z.infer<typeof keySchema>;
 
@@ -137,7 +139,7 @@ export class ReportUrls implements Service {
     beginChange?.();
     await this.#edit((keys) => {
       const current = this.#unrevoked(keys).find(({ device }) => device === id) ?? saved;
-      const key = { ...current, ...owner };
+      const key = { ...current, ...owner, adoptedAt: new Date(this.#components.now()).toISOString() };
       if (this.revocations.covering(key))
         throw new MeshError("NOT_FOUND", `${this.#components.names.nameOf(name)} has no report URL`);
       return [...keys.filter(({ device }) => device !== id), key];
@@ -254,8 +256,8 @@ export class ReportUrls implements Service {
     return catalog.entries().find(({ record }) => record.id === id)?.info;
   }
 
-  #hasLapsed({ createdAt, userId }: Key): boolean {
-    return userId !== null && !this.#components.isInForce(userId, Date.parse(createdAt));
+  #hasLapsed({ createdAt, adoptedAt = createdAt, userId }: Key): boolean {
+    return userId !== null && !this.#components.isInForce(userId, Date.parse(adoptedAt));
   }
 
   #records(): readonly DeviceRecord[] {

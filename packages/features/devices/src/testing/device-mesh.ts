@@ -103,7 +103,8 @@ export class DeviceMesh {
   readonly ruleUses: DeviceUse[] = [];
   readonly endedGrants = new Set<string>();
   /** By id. */
-  readonly inactiveUsers = new Set<string>();
+  /** By user id: up to when a thief had their access. */
+  readonly stolenUntilMs = new Map<string, number>();
   /** The board that every node has published. */
   board: Board | undefined;
   /** How every chip answers. It measures a temperature from -55 to 125 °C. */
@@ -247,7 +248,7 @@ export class DeviceMesh {
       userMay: (user, access) => this.mesh.users.signer(user).requester.refusal(access) === undefined,
       reportUrls: {
         apiUrls: () => ["https://192.0.2.1:8443"],
-        isInForce: (id) => !this.inactiveUsers.has(id),
+        isInForce: (id, atMs) => atMs > (this.stolenUntilMs.get(id) ?? 0),
         signer: simulatedSigner(this.id(node)),
       },
       ruleUses: () => this.ruleUses,

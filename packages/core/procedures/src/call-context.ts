@@ -100,7 +100,7 @@ export interface UserEvidence {
 export interface RecalledIntent {
   /**
    * With the rights that the user had when their access was withdrawn, or else with their current ones. An API token's scope does not
-   * limit them. Undefined if the user was disabled or deleted without the signature being kept, as after a theft.
+   * limit them. Undefined if the user was disabled or deleted without the signature being kept, and for good after a theft.
    */
   readonly signer: Requester | undefined;
   /** Whether the user has been disabled or deleted as stolen since it was signed. */

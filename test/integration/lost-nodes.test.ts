@@ -127,10 +127,10 @@ it("accepts a finished replacement again", async () => {
   expect(await pictl("backups", "replace-node", "pi-b", "pi-b")).toMatchObject({ code: 0 });
 });
 
-it("says where a script puts the kit's key, although it has a password", async () => {
+it("tells a script that has only a password that the backup needs the kit", async () => {
   const [restored] = ((await send("GET", "backups")) as BackupList).items;
-  expect(await pictl("backups", "restore-part", restored?.id ?? "", "devices", "--dry-run")).toEqual({
+  expect(await pictl("backups", "restore-part", restored?.id ?? "", "devices", "--dry-run")).toMatchObject({
     code: 2,
-    notes: "Cannot prompt for the kit key without a terminal: put it in kitKey of a --file\n",
+    notes: expect.stringContaining("It is on the emergency kit, and a password cannot replace it here"),
   });
 });

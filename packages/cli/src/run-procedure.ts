@@ -4,7 +4,6 @@ import {
   exitCodes,
   type Format,
   formatOf,
-  PASSWORD_VARIABLE,
   procedureFormats,
   UsageError,
 } from "@pi-controller/cli-kit";
@@ -24,7 +23,7 @@ import { downloadFile, uploadFile } from "./file-transfer.ts";
 import { commandHelp } from "./help/help.ts";
 import { channelsInMesh, withDeviceValues } from "./input/device-values.ts";
 import { fieldsOf, type InputFields } from "./input/fields.ts";
-import { cannotPrompt, readInput } from "./input/read-input.ts";
+import { readInput } from "./input/read-input.ts";
 import type { Names } from "./input/read-value.ts";
 import { withSelector } from "./input/selector.ts";
 import { confirmOperating } from "./operating-devices.ts";
@@ -109,13 +108,9 @@ async function invoke(invocation: Invocation): Promise<number> {
   const send = procedure.maxBytes === undefined ? callWhole : uploadFile;
   const call = () =>
     send(client, procedure, input).catch(async (error: unknown) => {
-      const refused = error instanceof MeshError ? error.details.fields?.[0] : undefined;
-      // A script's password was sent as the key, but only the emergency kit opens this backup.
-      const needsKit = refused?.field === "kitKey" && refused.message.includes("AGE-SECRET-KEY");
-      if (needsKit && !terminal.isInteractive && input["kitKey"] === env[PASSWORD_VARIABLE])
-        throw cannotPrompt({ flag: "kit-key", path: ["kitKey"] });
       // Only the node knows whether a rule that is being enabled needs the password.
-      if (refused?.field !== "password" || input["password"] !== undefined) throw error;
+      const isAsked = error instanceof MeshError && error.details.fields?.[0]?.field === "password";
+      if (!isAsked || input["password"] !== undefined) throw error;
       return send(client, procedure, { ...input, password: await askPassword({ env, terminal }) });
     });
   if (isWatching) return watch(client, { call, format, input, names, procedure, terminal, timeZone });

@@ -181,16 +181,12 @@ function askFor({ flag, help, path }: Field, { env, terminal }: InputHelpers): s
     const password =
       flag === "kit-key" && help.includes("your password") ? env[PASSWORD_VARIABLE] : undefined;
     if (password !== undefined) return password;
-    throw cannotPrompt({ flag, path });
+    throw new UsageError(
+      `Cannot prompt for the ${flag.replaceAll("-", " ")} without a terminal: put it in ${path.join(".")} of a --file`,
+    );
   }
   // Its help says when a password takes its place.
   return terminal.askSecret(`${flag === "kit-key" ? help : capitalised(flag)}: `);
-}
-
-export function cannotPrompt({ flag, path }: Pick<Field, "flag" | "path">): UsageError {
-  return new UsageError(
-    `Cannot prompt for the ${flag.replaceAll("-", " ")} without a terminal: put it in ${path.join(".")} of a --file`,
-  );
 }
 
 function put(input: Fields, path: readonly string[], value: unknown): void {

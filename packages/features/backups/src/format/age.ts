@@ -37,7 +37,11 @@ export async function readAgeKey(text: string, field = "key"): Promise<AgeKey> {
   const adminKey = readAdminKey(text);
   if (adminKey !== undefined) return adminKey;
   const [, typed] = TYPED_KEY.exec(text.toUpperCase().replace(/[^0-9A-Z]/g, "")) ?? [];
-  if (typed === undefined) throw wrongKey(`must start with ${PREFIX} and be 74 characters long`, field);
+  if (typed === undefined)
+    throw wrongKey(
+      `must start with ${PREFIX} and be 74 characters long. It is on the emergency kit, and a password cannot replace it here`,
+      field,
+    );
   try {
     return await keyOf(PREFIX + withoutLookalikes(typed));
   } catch {

@@ -127,10 +127,10 @@ it("accepts a finished replacement again", async () => {
   expect(await pictl("backups", "replace-node", "pi-b", "pi-b")).toMatchObject({ code: 0 });
 });
 
-it("tells a script that has only a password that the backup needs the kit", async () => {
+it("tells a script that has only a password that this is not the kit's key", async () => {
   const [restored] = ((await send("GET", "backups")) as BackupList).items;
   expect(await pictl("backups", "restore-part", restored?.id ?? "", "devices", "--dry-run")).toMatchObject({
     code: 2,
-    notes: expect.stringContaining("It is on the emergency kit, and a password cannot replace it here"),
+    notes: expect.stringContaining("It is not your password"),
   });
 });

@@ -38,10 +38,7 @@ export async function readAgeKey(text: string, field = "key"): Promise<AgeKey> {
   if (adminKey !== undefined) return adminKey;
   const [, typed] = TYPED_KEY.exec(text.toUpperCase().replace(/[^0-9A-Z]/g, "")) ?? [];
   if (typed === undefined)
-    throw wrongKey(
-      `must start with ${PREFIX} and be 74 characters long. It is on the emergency kit, and a password cannot replace it here`,
-      field,
-    );
+    throw wrongKey(`must start with ${PREFIX} and be 74 characters long. It is not your password`, field);
   try {
     return await keyOf(PREFIX + withoutLookalikes(typed));
   } catch {

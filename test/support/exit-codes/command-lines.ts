@@ -53,6 +53,9 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   "terminals read": `kitchen ${SAMPLE_ULID} ${KEY} 0`,
   "terminals send": `kitchen ${SAMPLE_ULID} ${KEY} 0 AAAA`,
   "updates k3s confirm": `v1.37.2+k3s1 ${"a".repeat(64)}`,
+  // Their examples name k3s-arm64, which `withFile` would turn into a path.
+  "updates k3s history": "v1.37.2+k3s1 k3s",
+  "updates k3s undo": "v1.37.2+k3s1 k3s",
   "views tablets delete": "wall",
   "views tablets pair": "wall hall 7K2M-9QXD",
 };

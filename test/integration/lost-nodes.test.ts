@@ -123,10 +123,6 @@ it("brings back what reads a lost node once that is replaced", async () => {
   });
 });
 
-it("accepts a finished replacement again", async () => {
-  expect(await pictl("backups", "replace-node", "pi-b", "pi-b")).toMatchObject({ code: 0 });
-});
-
 it("tells a script that has only a password that this is not the kit's key", async () => {
   const [restored] = ((await send("GET", "backups")) as BackupList).items;
   expect(await pictl("backups", "restore-part", restored?.id ?? "", "devices", "--dry-run")).toMatchObject({

@@ -95,8 +95,6 @@ export async function replaceNode(
 ): Promise<contract.ReplacementResult> {
   const { lostNode, node } = request;
   const lost = lostNodes.all().find(({ name }) => name === lostNode);
-  if (lost === undefined && successors.find(lostNode)?.spec.node === node)
-    return { reservations: 0, problems: [] };
   // A node that has moved to new keys has a takeover, but no choice.
   const takeovers = documents.node(node).collection(takeoversCollection);
   const hasOtherPlace =

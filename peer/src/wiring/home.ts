@@ -92,7 +92,7 @@ export function createHomeFeatures(member: Member, context: ContextFactory, port
     rulesStarted: () => rules.started(),
     catchUpOnTemplate: (name) => templates.catchUp(name),
     alarms: () => rules.alarms,
-    userMay: (userId, access) => rulesAllow(lastingRulesOf(member.trust.view, userId), access),
+    userMay: (userId, access, atMs) => rulesAllow(lastingRulesOf(member.trust.view, userId, atMs), access),
     ruleUses: () => rules.uses(),
     rules: {
       blocks: (removedNode) => rules.blocks(removedNode),

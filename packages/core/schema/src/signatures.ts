@@ -4,7 +4,7 @@ import * as z from "zod";
 export const signatureProblemSchema = z.enum([
   /** The node on which it was made is no longer a member. */
   "node-removed",
-  /** The signer was disabled or deleted. */
+  /** The signer was disabled or deleted. After a theft, enabling them again does not change this. */
   "user-removed",
   /** The signer no longer has the rights that the record needs. */
   "right-lost",

@@ -253,8 +253,11 @@ export interface DevicesPorts {
   /** Resolves once this node has tried the latest version of the node template that has made a device. Never rejects. */
   readonly catchUpOnTemplate?: (name: string) => Promise<void>;
   readonly alarms: () => MeshAlarms;
-  /** Whether a user still exists and has a right. Without it, a formula's rights are only checked when it is saved. */
-  readonly userMay?: (userId: string, access: Access) => boolean;
+  /**
+   * Whether what a user has saved at a time still has one of their rights. After a theft, it never has.
+   * Without this port, a formula's rights are only checked when it is saved.
+   */
+  readonly userMay?: (userId: string, access: Access, savedAtMs: number) => boolean;
   readonly ruleUses: () => readonly DeviceUse[];
   /** Takes a deleted device's name out of all roles and token scopes. */
   readonly endGrants?: (name: string) => Promise<void>;

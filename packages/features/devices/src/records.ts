@@ -43,6 +43,8 @@ export const deviceRecordSchema = z.object({
   tripsByDefault: z.literal(true).optional(),
   /** The id of the user with whose rights a formula or text reads its inputs. Absent if the caller had no account in the mesh. */
   author: z.string().max(64).optional(),
+  /** When that user saved it, in ms since 1970. Without it, the device counts as older than any theft of their access. */
+  authoredAtMs: z.number().min(0).max(1e14).optional(),
   /** See `DeviceInfo.topicName`. */
   topicName: deviceNameSchema.optional(),
   /** Its name before its latest rename. Whatever still uses that name has yet to follow. */

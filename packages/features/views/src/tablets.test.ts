@@ -78,6 +78,13 @@ it("refuses a tablet once the user who paired it is removed as stolen", async ()
   expect(await allowed("get")).toBeUndefined();
 });
 
+it("names the theft as the reason why a thief's tablet cannot log in", async () => {
+  const { mesh } = await paired();
+  mesh.users.removeAsStolen("bob");
+  const problems = await mesh.peer("a").features.views.problems?.onRequest?.();
+  expect(problems).toMatchObject([{ text: expect.stringContaining("stolen") }]);
+});
+
 it.each(["credential-revoked", "credential-unknown", "login-ended"] as const)(
   "refuses a tablet that is up for review as %s, until it is renewed",
   async (problem) => {

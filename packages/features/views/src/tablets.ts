@@ -89,11 +89,16 @@ export class Tablets {
   }
 
   describe({ name, signature, spec: { view } }: Stored<Pairing>): Tablet {
-    const { credential, signer } = this.#context.evidence.recallIntent(signature);
+    const { credential, isUserStolen, signer } = this.#context.evidence.recallIntent(signature);
     const tablet = { name, view, pairedBy: signer?.userName ?? null };
     // This may be a removal that was put up for review while this node was off.
     if (this.store.isContested(name))
       return { ...tablet, problem: "It has a change that this node cannot verify. See its signature" };
+    if (isUserStolen === true)
+      return {
+        ...tablet,
+        problem: "The user who paired it has had their access stolen. Renew its signature",
+      };
     if (signer === undefined || RIGHTS_TO_PAIR.some((right) => signer.refusal(right) !== undefined))
       return { ...tablet, problem: "The user who paired it has lost that right. Renew its signature" };
     // Otherwise the thief of a token could pair a tablet, and keep the devices after the token is revoked.

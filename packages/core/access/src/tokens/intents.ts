@@ -242,7 +242,8 @@ function keptFor(text: string, claims: IntentClaims, digest: string, view: Trust
 function likelyProblem(claims: IntentClaims | undefined, digest: string, view: TrustView): SignatureProblem {
   if (claims?.digest !== digest) return "invalid";
   const user = view.users.get(claims.sub);
-  if (user === undefined || user.disabled) return "user-removed";
+  if (user === undefined || user.disabled || wasUserStolen(view, user.id, claims.iat * 1_000))
+    return "user-removed";
   if (!trustsNode(view, claims.node, { offline: true })) return "node-removed";
   if (!dependsOnPassword(claims)) {
     const isKnown = view.apiTokens.has(claims.cred) || view.clientCertificates.has(claims.cred);

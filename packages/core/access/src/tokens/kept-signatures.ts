@@ -74,8 +74,9 @@ export function formerRulesOf(view: TrustView, userId: string): Rule[] {
     .flatMap(({ rules }) => rules ?? []);
 }
 
-/** The rights of a user's formulas: those that the user has, or had until they were withdrawn in good order. */
-export function lastingRulesOf(view: TrustView, userId: string): Rule[] {
+/** The rights of a user's formula: those that the user has, or had until they were withdrawn in good order. A thief's has none. */
+export function lastingRulesOf(view: TrustView, userId: string, savedAtMs: number): Rule[] {
+  if (wasUserStolen(view, userId, savedAtMs)) return [];
   const user = view.users.get(userId);
   const present = user?.disabled === false ? effectiveRules(user.roles, view, null) : [];
   return [...present, ...formerRulesOf(view, userId)];

@@ -153,6 +153,15 @@ describe("a kept signature", () => {
     expect(intents.recall(bySession).signer).toBeUndefined();
   });
 
+  it("is listed as that of a removed user once its stolen author is enabled again", async () => {
+    const { ada, bySession, byToken, change, intents } = await setUp();
+    await change({ disabled: true }, { ...ada, stolen: true });
+    await change({ newPassword });
+    await change({ disabled: false });
+    const examined = await Promise.all([bySession, byToken].map((each) => intents.examine(each, digest)));
+    expect(examined.map(({ problem }) => problem)).toEqual(["user-removed", "user-removed"]);
+  });
+
   it("gives no right to a new object with the name of a deleted one", async () => {
     const { allows, bySession, change, mesh, trust } = await setUp();
     await change({ disabled: true });
@@ -273,16 +282,28 @@ describe("the formulas of a user who is removed in good order", () => {
   it("keep that user's rights", async () => {
     const { ada, id, trust, users } = await setUp();
     await users.remove(id, { password }, ada);
-    expect(rulesAllow(lastingRulesOf(trust.view, id), LAMP)).toBe(true);
+    expect(rulesAllow(lastingRulesOf(trust.view, id, 0), LAMP)).toBe(true);
   });
 
   it("do not get back a right that was withdrawn after a theft", async () => {
     const { ada, id, trust, users } = await setUp();
     await users.putRole("helper", { rules: [READ_RULE], password }, { ...ada, stolen: true });
     await users.remove(id, { password }, { ...ada, stolen: false });
-    const rules = lastingRulesOf(trust.view, id);
+    const rules = lastingRulesOf(trust.view, id, 0);
     expect([rulesAllow(rules, READ), rulesAllow(rules, LAMP)]).toEqual([true, false]);
   });
+});
+
+it("a stolen user who is enabled again lends rights only to the formulas that they save afterwards", async () => {
+  const { ada, change, id, trust } = await setUp();
+  const beforeMs = trust.now();
+  await change({ disabled: true }, { ...ada, stolen: true });
+  await change({ newPassword });
+  await change({ disabled: false });
+  const allowed = [beforeMs, trust.now() + 1].map((atMs) =>
+    rulesAllow(lastingRulesOf(trust.view, id, atMs), LAMP),
+  );
+  expect(allowed).toEqual([false, true]);
 });
 
 it("a user cannot prevent a withdrawal by listing a signature with an over-long credential", async () => {

@@ -24,7 +24,7 @@ import { checkDeadline } from "./check-deadline.ts";
 import { checkInterlock } from "./check-interlock.ts";
 import { checkNewDevice, freeTopicName } from "./check-new-device.ts";
 import type { Definitions } from "./definitions.ts";
-import { editOf, needsNewAuthor, setsCount, withStoredUnits } from "./edit.ts";
+import { authorship, editOf, needsNewAuthor, savedBy, setsCount, withStoredUnits } from "./edit.ts";
 import type { EditorComponents, RunningDevices } from "./editor-components.ts";
 import { loadCodeFor } from "./lazy-code.ts";
 import { checkWiring, planDevice } from "./plan.ts";
@@ -300,7 +300,7 @@ export class DeviceEditor {
       id,
       name,
       revision: revision + 1,
-      ...authorship(settings, keepsAuthor ? before.author : requester?.userId),
+      ...authorship(settings, keepsAuthor ? before : savedBy(requester, this.#components.now())),
       ...(tripsByDefault && { tripsByDefault }),
       ...(topicName !== undefined && { topicName }),
       ...(formerName !== undefined && { formerName }),
@@ -356,7 +356,7 @@ export class DeviceEditor {
       // A device that is moved or restored keeps its meaning.
       ...(isOutput(settings.kind) &&
         (original === undefined || original.tripsByDefault) && { tripsByDefault: true }),
-      ...authorship(settings, requester?.userId),
+      ...authorship(settings, savedBy(requester, this.#components.now())),
       ...(await this.#plan(name, settings)),
     };
     // A device that is moved or restored has been running as it is.
@@ -487,11 +487,4 @@ export class DeviceEditor {
 /** A formula or thermostat can refer only to devices that are stored. */
 function hasInputs({ formula, sensor }: Pick<DeviceUpdate, "formula" | "sensor">): boolean {
   return typeof (formula ?? sensor) === "string";
-}
-
-function authorship(
-  { formula, text }: DeviceSettings,
-  author: string | null | undefined,
-): Pick<DeviceRecord, "author"> {
-  return (formula ?? text) !== undefined && typeof author === "string" ? { author } : {};
 }

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { devicesInFormula, formulasInText } from "@pi-controller/device-model";
+import type { Requester } from "@pi-controller/procedures";
 import { standardUnit } from "@pi-controller/schema";
 import { type DeviceSettings, type DeviceUpdate, isOutput, seeing } from "../contract/index.ts";
 import { afterRestartOf, failsSafe, unattendedMsOf } from "../kinds/unattended.ts";
@@ -30,13 +31,28 @@ export function authorsInputsOf({ formula, text }: DeviceSettings): string[] {
   return [formula, ...formulasInText(text)].flatMap((each) => devicesInFormula(each));
 }
 
-/** Whether a formula or text has to be saved again, because its author may no longer see one of its inputs. */
+type Authorship = Pick<DeviceRecord, "author" | "authoredAtMs">;
+
+export function savedBy(requester: Requester | undefined, nowMs: number): Authorship {
+  return { author: requester?.userId ?? undefined, authoredAtMs: nowMs };
+}
+
+/** Only a device with a formula or a text has an author. */
+export function authorship(
+  { formula, text }: DeviceSettings,
+  { author, authoredAtMs }: Authorship,
+): Authorship {
+  if ((formula ?? text) === undefined || author === undefined) return {};
+  return { author, ...(authoredAtMs !== undefined && { authoredAtMs }) };
+}
+
+/** Whether a formula or text has to be saved again, because its author may no longer see one of its inputs, or may be a thief. */
 export function needsNewAuthor(
   { userMay }: Pick<DevicesPorts, "userMay">,
-  { author, settings }: DeviceRecord,
+  { author, authoredAtMs = 0, settings }: DeviceRecord,
 ): boolean {
   if (author === undefined || userMay === undefined) return false;
-  return authorsInputsOf(settings).some((input) => !userMay(author, seeing(input)));
+  return authorsInputsOf(settings).some((input) => !userMay(author, seeing(input), authoredAtMs));
 }
 
 function repeatsAll({ kind, replace }: DeviceUpdate): boolean {

@@ -102,7 +102,6 @@ export class DeviceMesh {
   readonly alarms = new Map<string, DeviceAlarm[]>();
   readonly ruleUses: DeviceUse[] = [];
   readonly endedGrants = new Set<string>();
-  /** By id. */
   /** By user id: up to when a thief had their access. */
   readonly stolenUntilMs = new Map<string, number>();
   /** The board that every node has published. */
@@ -245,7 +244,9 @@ export class DeviceMesh {
       pins: noPins(this.#stop),
       machineTime: { bootId: machine.bootId, uptimeMs: () => this.mesh.clock.monotonic() },
       rulesStarted: async () => {},
-      userMay: (user, access) => this.mesh.users.signer(user).requester.refusal(access) === undefined,
+      userMay: (user, access, atMs) =>
+        atMs > (this.stolenUntilMs.get(user) ?? -1) &&
+        this.mesh.users.signer(user).requester.refusal(access) === undefined,
       reportUrls: {
         apiUrls: () => ["https://192.0.2.1:8443"],
         isInForce: (id, atMs) => atMs > (this.stolenUntilMs.get(id) ?? 0),

@@ -366,11 +366,10 @@ export class LocalRule {
     const { evidence, rights } = this.#components;
     const { author, signature, spec } = this.record;
     const advice = "Enable the rule, or use pictl security signatures renew, to run it with your own rights";
-    const { signer } = evidence.recallIntent(signature);
-    if (signer === undefined) return `Its author, ${author}, has been disabled or deleted. ${advice}`;
-    const refusal = rightsToRun(spec, rights)
-      .map((access) => signer.refusal(access))
-      .find((each) => each !== undefined);
+    const { isUserStolen, signer } = evidence.recallIntent(signature);
+    const fate = isUserStolen === true ? "has had their access stolen" : "has been disabled or deleted";
+    if (signer === undefined) return `Its author, ${author}, ${fate}. ${advice}`;
+    const [refusal] = rightsToRun(spec, rights).flatMap((access) => signer.refusal(access) ?? []);
     return refusal === undefined ? undefined : `${refusal}. ${advice}`;
   }
 

@@ -152,6 +152,12 @@ describe("a suspended rule", () => {
       latches: false,
     });
   });
+
+  it("whose author's access was stolen names the theft as the reason", async () => {
+    const home = await homeWith(keep(closed, "lamp", "off"), "kim");
+    home.users.removeAsStolen("kim");
+    expect((await home.rule()).problem).toContain("stolen");
+  });
 });
 
 it.each([

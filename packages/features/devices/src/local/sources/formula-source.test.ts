@@ -278,6 +278,17 @@ describe.each([
   });
 });
 
+it("stops a thief's formula although its user is enabled again, until that user saves it", async () => {
+  const home = await DeviceMesh.start({ x: NUMBER });
+  await home.mesh.call(createDevice, { name: "copy", node: home.id(), ...formula("x") }, { user: "kim" });
+  home.stolenUntilMs.set("kim", home.mesh.clock.now());
+  await home.run(1_000);
+  await home.crash();
+  expect(home.state("copy").problem).toContain("stolen");
+  await home.update("copy", {}, "kim");
+  expect(readingOf(home, "copy")).toBe(10);
+});
+
 describe("a formula sensor whose author may no longer see an input", () => {
   async function suspendedHome(): Promise<DeviceMesh> {
     const home = await DeviceMesh.start({ x: NUMBER });

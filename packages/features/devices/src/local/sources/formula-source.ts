@@ -13,7 +13,7 @@ const REPEAT_MS = 60_000;
 const SAVE_EVERY_MS = 3_600_000;
 const LONG_WINDOW_MS = 6 * 3_600_000;
 const LACKS_RIGHTS =
-  "Its author may no longer see all of its inputs. Save it again to run it with your own rights";
+  "Its author may no longer see all of its inputs, or has had their access stolen. Save it again to run it with your own rights";
 
 interface Components
   extends DriverComponents,

@@ -38,6 +38,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     pins,
     clusterToBackUp: clusters.clusterToBackUp,
     isNameSigned: (node) => mesh.nodes.names.isNameSigned(node),
+    confirmLabels: (node, labels, call) => mesh.nodes.names.confirm(node, { labels }, call),
     makeWayFor: (node, naming, call) => mesh.nodes.names.makeWayFor(node, naming, call),
     parts: () => features().flatMap(({ backupParts = [] }) => backupParts),
     signedRecords: () => features().flatMap(({ signedRecords = [] }) => signedRecords),

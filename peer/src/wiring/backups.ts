@@ -20,7 +20,7 @@ export function createBackups(
   context: ContextFactory,
   ports: Pick<
     BackupsPorts,
-    "clusterToBackUp" | "isNameSigned" | "makeWayFor" | "parts" | "pins" | "signedRecords"
+    "clusterToBackUp" | "confirmLabels" | "isNameSigned" | "makeWayFor" | "parts" | "pins" | "signedRecords"
   >,
 ): BackupsFeature {
   const { component, documents, security, signer, trust } = member;

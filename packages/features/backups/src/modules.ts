@@ -3,7 +3,7 @@ import type { BackupPart, PartRestoreRequest, SavedNode } from "@pi-controller/f
 import { LazyService } from "@pi-controller/feature/lazy-service";
 import type { KeptCopy } from "@pi-controller/feature/old-card";
 import type { CallContext } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
+import type { Labels, NodeId } from "@pi-controller/schema";
 import type { Trust } from "@pi-controller/trust";
 import { accessDigest } from "./access-digest.ts";
 import { BackupMaker } from "./backup-maker.ts";
@@ -57,6 +57,8 @@ export interface BackupsPorts
   readonly auditedCalls: PartRestoreRequest["calls"];
   /** Changes those of users' edits of a node that would hide a lost node's name and labels. */
   readonly makeWayFor: (node: NodeId, lost: SavedNode, call: CallContext) => Promise<void>;
+  /** Signs a node's labels as the calling user. */
+  readonly confirmLabels: (node: NodeId, labels: Labels, call: CallContext) => Promise<void>;
   readonly keptCopy: KeptCopy;
   readonly pins: PinRestores;
   readonly clusterToBackUp: ClusterSource["inTurn"];

@@ -5,20 +5,30 @@ import { expect, it, vi } from "vitest";
 import { type BackupProceduresComponents, replaceNode } from "./procedures.ts";
 
 const NODE = sampleNodeId(1);
-const SHED = { id: sampleNodeId(9), name: "shed" };
+const SHED = { id: sampleNodeId(9), name: "shed", labels: { room: "lab" } };
 
 /** A mesh whose restore has steps left, and whose only node is named attic. The node shed is still lost. */
-function restoring({ chosenFor = [], tookOver = [] }: { chosenFor?: string[]; tookOver?: string[] }) {
+function restoring({
+  chosenFor = [],
+  problems = [],
+  tookOver = [],
+}: {
+  chosenFor?: string[];
+  problems?: string[];
+  tookOver?: string[];
+}) {
   const choices = chosenFor.map((name) => ({ name, spec: { name, node: NODE } }));
   const takeovers = { all: () => tookOver, get: (id: string) => tookOver.find((each) => each === id) };
-  const changes = { makeWayFor: vi.fn(), publish: vi.fn(), takeOver: vi.fn() };
+  const changes = { confirmLabels: vi.fn(), makeWayFor: vi.fn(), publish: vi.fn(), takeOver: vi.fn() };
   const components = {
     calls: {
       async call(_: unknown, { lostNode }: { lostNode: string }) {
         if (lostNode !== SHED.name) throw new MeshError("NOT_FOUND", `Lost node ${lostNode} not found`);
         changes.takeOver();
+        return { reservations: 0, problems };
       },
     },
+    confirmLabels: changes.confirmLabels,
     documents: {
       mesh: { collection: () => ({ get: () => ({}), all: () => [{}] }) },
       node: () => ({ collection: () => takeovers }),
@@ -33,7 +43,8 @@ function restoring({ chosenFor = [], tookOver = [] }: { chosenFor?: string[]; to
       log: { publish: changes.publish },
     },
   } as unknown as BackupProceduresComponents;
-  const replace = (lostNode: string) => replaceNode(components, { lostNode, node: NODE }, {} as CallContext);
+  const call = { requester: { refusal: () => undefined } } as unknown as CallContext;
+  const replace = (lostNode: string) => replaceNode(components, { lostNode, node: NODE }, call);
   return { changes, replace };
 }
 
@@ -50,6 +61,13 @@ it("lets a machine continue the takeover that it has begun", async () => {
   const { changes, replace } = restoring({ chosenFor: ["shed"], tookOver: [SHED.id] });
   await replace("shed");
   expect(changes.takeOver).toHaveBeenCalledOnce();
+});
+
+it("signs a lost node's labels only once its takeover is complete", async () => {
+  const [waiting, complete] = [restoring({ problems: ["An emergency stop held it"] }), restoring({})];
+  await Promise.all([waiting.replace("shed"), complete.replace("shed")]);
+  expect(waiting.changes.confirmLabels).not.toHaveBeenCalled();
+  expect(complete.changes.confirmLabels).toHaveBeenCalledWith(NODE, SHED.labels, expect.anything());
 });
 
 it("signs the choice of a machine that took over before choices were signed", async () => {

@@ -26,7 +26,14 @@ export interface BackupProceduresComponents
   extends BackupModules,
     Pick<
       BackupsPorts,
-      "auditedCalls" | "isNameSigned" | "makeWayFor" | "parts" | "signer" | "trust" | "withAuthority"
+      | "auditedCalls"
+      | "confirmLabels"
+      | "isNameSigned"
+      | "makeWayFor"
+      | "parts"
+      | "signer"
+      | "trust"
+      | "withAuthority"
     >,
     Pick<
       FeatureContext<typeof manifest>,
@@ -89,7 +96,7 @@ function restoreProcedures(components: BackupProceduresComponents): readonly Imp
 
 /** @throws MeshError FAILED_PRECONDITION if the machine has replaced another node; as `LostNodes.replaceWithSelf` */
 export async function replaceNode(
-  { calls, documents, lostNodes, makeWayFor, nodes, successors }: BackupProceduresComponents,
+  { calls, confirmLabels, documents, lostNodes, makeWayFor, nodes, successors }: BackupProceduresComponents,
   request: { readonly lostNode: string; readonly node: NodeId },
   call: CallContext,
 ): Promise<contract.ReplacementResult> {
@@ -122,6 +129,10 @@ export async function replaceNode(
           throw error;
         });
   await successors.log.publish(choice);
+  // Templates follow signed labels, and must not start outputs before the lost node's devices and stops are back.
+  const maySign = call.requester.refusal({ verb: "update", resource: "nodes", name: node }) === undefined;
+  if (lost !== undefined && result.problems.length === 0 && maySign)
+    await confirmLabels(node, lost.labels, call);
   return result;
 }
 

@@ -122,6 +122,7 @@ async function found(file: string, { stolen = false } = {}) {
         ...context,
         successors,
         lostNodes: { all: () => lost },
+        confirmLabels: async () => {},
         state: memoryState(manifest, card),
         mesh: context.documents.mesh,
         meshId: MESH_ID,

@@ -46,7 +46,7 @@ export interface MeshRestoreComponents
       FeatureContext<typeof manifest>,
       "clock" | "confirm" | "logger" | "nodes" | "operations" | "state"
     >,
-    Pick<SourceComponents, "lostNodes" | "parts" | "successors">,
+    Pick<SourceComponents, "confirmLabels" | "lostNodes" | "parts" | "successors">,
     TypedKeyComponents {
   readonly mesh: WritableDocument;
   readonly meshId: string;

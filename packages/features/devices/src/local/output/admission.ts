@@ -68,6 +68,12 @@ export class Admission {
       throw new MeshError("UNAVAILABLE", `${this.#name} got a later command while its script was starting`);
   }
 
+  /** Whether the latest command is this person's, and switches on an output that was off. */
+  isPersonsStart(actor: Actor, before: Position): boolean {
+    const { latest } = this.#components.intent.commands;
+    return actor.type !== "rule" && latest?.by === actor && isOn(latest) && !isOn(before);
+  }
+
   /** Includes a command that has not reached the pin, so that two toggles in a row cancel out. */
   get nextPosition(): Position {
     const { position } = this.#components.pin;

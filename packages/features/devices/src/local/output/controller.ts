@@ -216,11 +216,11 @@ export class OutputController implements Controller {
     if (!canWaitOut(request, this.#protection)) this.#admission.demandUnlocked(request, actor);
     if (actor.type !== "rule" && target > 0) this.#pin.held?.remote?.demandReachable();
     const released = actor.type === "rule" ? undefined : this.#hold.release();
-    const { held } = this.#pin;
+    const { held, position } = this.#pin;
     const command = this.#give(request, actor);
     await this.#passes.run();
     await this.#admission.outcomeOf(command, actor);
-    held?.remote?.demandConfirmed();
+    held?.remote?.demandConfirmed(this.#admission.isPersonsStart(actor, position));
     const state = this.#state;
     await Promise.all([this.#saver.saved, this.#adoption.saved, released]);
     return state;

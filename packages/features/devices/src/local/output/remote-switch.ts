@@ -30,8 +30,11 @@ export interface RemoteSwitch {
   abandonOn(): void;
   /** @throws MeshError UNAVAILABLE */
   demandReachable(): void;
-  /** @throws MeshError UNAVAILABLE if the device has failed to confirm the last write */
-  demandConfirmed(): void;
+  /**
+   * @param isPersonsStart whether a person has just switched it on. A script whose service has ended meanwhile drops that command
+   * @throws MeshError UNAVAILABLE if the device has failed to confirm the last write
+   */
+  demandConfirmed(isPersonsStart: boolean): void;
   /** Corrects the controller's state by what the device has reported. */
   shown(state: DeviceState): DeviceState;
 }

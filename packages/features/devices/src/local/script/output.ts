@@ -189,8 +189,13 @@ export class ScriptOutput implements RemoteSwitch {
     if (!isRunning) throw unavailable(outage);
   }
 
-  demandConfirmed(): void {
-    const { outcome, problem } = this.#requests;
+  demandConfirmed(isPersonsStart: boolean): void {
+    const { outage, outcome, problem } = this.#requests;
+    // The end of a service is noticed a moment later, so `demandReachable` may have let the command in.
+    if (isPersonsStart && outage !== undefined) {
+      this.#interrupt(outage);
+      throw unavailable(outage);
+    }
     if (outcome === "failed") throw unavailable(`${problem}. It is tried again until it succeeds`);
   }
 
@@ -280,13 +285,17 @@ export class ScriptOutput implements RemoteSwitch {
 
   #onChange(isFailure: boolean): void {
     const { problem, wanted } = this.#requests;
-    if (isFailure && problem !== undefined && this.#failsSafe && (wanted?.value ?? 0) > 0) {
-      this.#want(0);
-      return this.#notify?.({ type: "interrupted", fault: problem });
-    }
+    if (isFailure && problem !== undefined && this.#failsSafe && (wanted?.value ?? 0) > 0)
+      return this.#interrupt(problem);
     if (this.#hadFailed) this.#updateText();
     this.#hadFailed = problem !== undefined;
     this.#notify?.({ type: "status" });
+  }
+
+  /** Switches it off, and ends its commands. */
+  #interrupt(fault: string): void {
+    this.#want(0);
+    this.#notify?.({ type: "interrupted", fault });
   }
 
   #onLapse(): void {

@@ -169,6 +169,37 @@ describe("an output with a script", () => {
     await expect(home.set("device", "on")).rejects.toThrow("not running");
   });
 
+  async function switchOnAsServiceEnds({ deliver, home, script }: Awaited<ReturnType<typeof start>>) {
+    script.outcome = "none";
+    const switching = home
+      .directory()
+      .operate("device", { value: "on" }, { type: "user" })
+      .catch((error: unknown) => error);
+    await home.run(500);
+    await deliver({ problem: "The command is not running" });
+    script.outcome = "done";
+    return switching;
+  }
+
+  it("does not run an on later that failed because its service had just ended", async () => {
+    const output = await start({ kind: "switch" });
+    const { home, restart, state, values } = output;
+    const error = await switchOnAsServiceEnds(output);
+    await home.run(3_000);
+    await restart();
+    await home.run(3_000);
+    expect([values().slice(1).includes(1), state().values]).toEqual([false, { on: 0 }]);
+    expect(error).toMatchObject({ message: "The command is not running" });
+  });
+
+  it("stays on if a repeated on fails because its service had just ended", async () => {
+    const output = await start({ kind: "switch" });
+    await output.home.set("device", "on");
+    await switchOnAsServiceEnds(output);
+    await output.restart();
+    expect(output.values()).toEqual([1, 1, 1]);
+  });
+
   it("tells the caller of a failure, and recovers with the wanted value", async () => {
     const { finish, home, script, state } = await start({ kind: "switch" });
     script.outcome = "failed";

@@ -1,4 +1,4 @@
-// Features: backups, devices, rules, views
+// Features: backups, devices, rules, templates, views
 // The tests share one house, and follow its restore from the backup to the last replaced node.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,9 +11,13 @@ import { bearerOf, makeJoinToken } from "../support/acts.ts";
 import { startMesh } from "../support/meshes.ts";
 import { allSee, Cleanup, joinByToken, PeerProcess } from "../support/peer-process.ts";
 import { sendWith } from "../support/signed-kinds.ts";
-import { waitFor } from "../support/wait.ts";
+import { PATIENCE_MS, waitFor } from "../support/wait.ts";
 
 const HOME = `
+nodes:
+  - { name: pi-b, labels: { room: lab } }
+templates:
+  - { name: bench, labels: { room: lab }, devices: [{ name: led, kind: switch, gpio: 22 }] }
 devices:
   - { name: fan, node: pi-a, kind: switch, gpio: 17 }
   - { name: gap, node: pi-a, kind: sensor, formula: pi-a.temperature - pi-b.temperature }
@@ -121,6 +125,18 @@ it("brings back what reads a lost node once that is replaced", async () => {
   expect(await send("GET", "views/hall")).toMatchObject({
     items: ["pi-a", { chart: ["pi-a.temperature", "pi-b.temperature"] }],
   });
+});
+
+it("applies a template to the machine that has taken a lost node's labels", async () => {
+  await expect
+    .poll(() => send("GET", "node-templates/bench"), { timeout: PATIENCE_MS })
+    .toMatchObject({ nodes: [{ name: "pi-b", state: "applied", devices: ["pi-b-led"] }] });
+});
+
+it("ends an apply that only changes a node's label once that node has left its template", async () => {
+  const labelled = HOME.replace("room: lab", "room: hall");
+  const applied = await pictl("apply", fileWith(labelled));
+  expect(applied.code, applied.notes).toBe(0);
 });
 
 it("tells a script that has only a password that this is not the kit's key", async () => {

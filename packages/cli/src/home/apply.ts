@@ -22,7 +22,7 @@ import { bootWarningsText } from "./check-pins.ts";
 import { checkRights, endedGrantsText, throwRefusals } from "./check-rights.ts";
 import { clusters } from "./clusters.ts";
 import { deviceWarningsText } from "./device-warnings.ts";
-import { faultsAfter } from "./faults.ts";
+import { awaitTemplates, faultsAfter } from "./faults.ts";
 import { keptZonesText } from "./other-zones.ts";
 import { patientCaller } from "./patient-caller.ts";
 import { makePlan, type Plan, planText } from "./plan.ts";
@@ -139,6 +139,7 @@ export async function applyHome(
   if (takesPassword(plan)) environment.env[PASSWORD_VARIABLE] = await askPassword(environment);
   await carryOut(steps, batchSender(caller, rights));
   terminal.note(`Made ${count(steps.length, "change")}.\n`);
+  await awaitTemplates(caller, plan, nodes);
   return finish(await reportFaults(caller, plan, terminal));
 }
 

@@ -1,8 +1,9 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { ageText, type Caller, plainText } from "@pi-controller/cli-kit";
 import { describePending as describePendingDevice, listDevices } from "@pi-controller/devices/contract";
 import { listRules } from "@pi-controller/rules/contract";
 import { describePending } from "@pi-controller/rules/describe";
-import { MeshError } from "@pi-controller/schema";
+import { MeshError, type NodeView } from "@pi-controller/schema";
 import { deniedLines, editedLines, faultLines, pendingLines } from "@pi-controller/templates/contract";
 import type { Plan } from "./plan.ts";
 import { devices, rules } from "./sections.ts";
@@ -16,6 +17,9 @@ export interface Fault {
   readonly isPending?: boolean;
 }
 
+const APPLIED_WITHIN_MS = 5_000;
+const POLL_MS = 250;
+
 /** The file's devices and rules that do not work once the plan has been carried out. */
 export async function faultsAfter(mesh: Caller, plan: Plan): Promise<Fault[]> {
   try {
@@ -28,6 +32,20 @@ export async function faultsAfter(mesh: Caller, plan: Plan): Promise<Fault[]> {
     if (!(error instanceof MeshError)) throw error;
     const line = `Could not check whether the devices and rules work: ${plainText(error.message)}`;
     return [{ line, failsCommand: false }];
+  }
+}
+
+/** A change of labels is answered before the node has taken up or left its templates. So this waits briefly for the nodes that are up. */
+export async function awaitTemplates(mesh: Caller, plan: Plan, nodes: readonly NodeView[]): Promise<void> {
+  const names = plan.of(templates).unchanged.map(({ spec }) => spec.name);
+  const up = nodes.filter(({ membership }) => membership?.state === "alive").map(({ id }) => id);
+  const deadlineMs = performance.now() + APPLIED_WITHIN_MS;
+  while (names.length > 0 && performance.now() < deadlineMs) {
+    // `faultsAfter` reports a failure to list them.
+    const listed = await templatesOf(mesh).catch(() => []);
+    const entries = listed.filter(({ name }) => names.includes(name)).flatMap((template) => template.nodes);
+    if (!entries.some(({ node, state }) => state === "pending" && up.includes(node))) return;
+    await sleep(POLL_MS);
   }
 }
 

@@ -52,6 +52,21 @@ it("shows a node's name, and not its id, in the oldest revision that is kept", a
   expect(await changesIn("nodes.history", { items })).toEqual(["was {name: porch, labels: {}}"]);
 });
 
+it("shows only the changed fields of a template's entry, and only the names of added and removed ones", async () => {
+  const led = { name: "led", kind: "switch", gpio: 17 };
+  const items = [
+    revision(2, {
+      devices: [
+        { ...led, gpio: 18 },
+        { name: "fan", kind: "switch", gpio: 22 },
+      ],
+    }),
+    revision(1, { devices: [led, { name: "door", kind: "contact", gpio: 27 }] }),
+  ];
+  const [change] = await changesIn("node-templates.history", { items });
+  expect(change).toBe("devices: added fan, removed door; devices.led.gpio: 17 -> 18");
+});
+
 it("says what happened to a secret instead of showing its digest", async () => {
   const items = ["c", null, "b", "a"].map((secretDigest, index) => revision(4 - index, { secretDigest }));
   expect(await changesIn("mqtt.history", { items })).toEqual([

@@ -11,7 +11,10 @@ export function changesBetween(before: unknown, after: unknown, path = ""): stri
       changesBetween(before[key], after[key], path === "" ? key : `${path}.${key}`),
     );
   }
-  if (Array.isArray(before) && Array.isArray(after)) return [`${path}: ${listChange(before, after)}`];
+  if (Array.isArray(before) && Array.isArray(after)) {
+    const [old, current] = [byName(before), byName(after)];
+    return old && current ? entryChanges(old, current, path) : [`${path}: ${listChange(before, after)}`];
+  }
   const hasLines = [before, after].some((value) => typeof value === "string" && value.includes("\n"));
   if (!hasLines) return [`${path}: ${valueText(before)} -> ${valueText(after)}`];
   const linesOf = (value: unknown) => (typeof value === "string" ? value.split("\n") : []);
@@ -29,6 +32,22 @@ export function valueText(value: unknown): string {
   if (!isFields(value)) return typeof value === "string" && value !== "" ? value : JSON.stringify(value);
   const entries = Object.entries(value).map(([key, inner]) => `${key}: ${valueText(inner)}`);
   return `{${entries.join(", ")}}`;
+}
+
+/** @returns undefined unless each item has a name of its own, as the entries of a template do */
+function byName(items: readonly unknown[]): Map<string, Fields> | undefined {
+  const named = new Map<string, Fields>();
+  for (const item of items)
+    if (isFields(item) && typeof item["name"] === "string") named.set(item["name"], item);
+  return named.size === items.length ? named : undefined;
+}
+
+function entryChanges(before: Map<string, Fields>, after: Map<string, Fields>, path: string): string[] {
+  const [old, current] = [[...before.keys()], [...after.keys()]];
+  const edits = current
+    .filter((name) => before.has(name))
+    .flatMap((name) => changesBetween(before.get(name), after.get(name), `${path}.${name}`));
+  return [...changesBetween(old, current, path), ...edits];
 }
 
 function listChange(before: readonly unknown[], after: readonly unknown[]): string {

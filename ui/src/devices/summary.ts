@@ -1,11 +1,11 @@
 // A device's state in a few words.
-import { type Channel, type DeviceState, shownChannels } from "@pi-controller/device-model";
+import { type Channel, capitalized, type DeviceState, shownChannels } from "@pi-controller/device-model";
 import { pendingOn } from "@pi-controller/devices/contract/text";
 import { hasNotableState, isHazard, isOpening, notableValue } from "./classes.ts";
 import type { ListedDevice } from "./live/device-store.ts";
 import { decimalsFor, readingText } from "./precision.ts";
 import { lockoutOf } from "./protection.ts";
-import { capitalized, channelTitle, valueText } from "./texts.ts";
+import { channelTitle, valueText } from "./texts.ts";
 import { iconOf } from "./tiles/icon-choice.ts";
 
 export interface Summary {

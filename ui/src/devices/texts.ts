@@ -1,5 +1,6 @@
 import {
   type Channel,
+  capitalized,
   channelLabel,
   type DeviceInfo,
   type DeviceKind,
@@ -34,10 +35,6 @@ export function channelTitle(channel: Pick<Channel, "displayName" | "name">): st
 export function valueText(channel: Channel, value: number): string {
   // Rounding first turns -0.0 into 0.0.
   return capitalized(formatValue(channel, Number(value.toFixed(channel.decimals))));
-}
-
-export function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** Whether a device is set in steps, with − and +. */

@@ -67,7 +67,7 @@ export function meansOn(word: string, channel: Channel | undefined): boolean | u
 
 /** The name that its owner gave a channel, or else its own with spaces, such as `soil moisture`. */
 export function channelLabel({ displayName, name }: Pick<Channel, "displayName" | "name">): string {
-  return displayName ?? name.replaceAll("_", " ");
+  return displayName ?? name.replaceAll("_", " ").replace(/\bcpu\b/, "CPU");
 }
 
 /** The channels that are not hidden. */
@@ -184,13 +184,21 @@ export function titleOf({
   renamedTo = name,
   displayName = renamedTo,
   isNode = false,
+  nodeName = "",
 }: {
   readonly name: string;
   readonly renamedTo?: string | undefined;
   readonly displayName?: string | undefined;
   readonly isNode?: boolean | undefined;
+  readonly nodeName?: string | undefined;
 }): string {
+  // A template puts the node's name in front, as in `pi-b-lamp`, and that name stays in one piece.
+  const kept = renamedTo.startsWith(`${nodeName}-`) ? nodeName : "";
   return displayName === renamedTo && !isNode
-    ? renamedTo.charAt(0).toUpperCase() + renamedTo.slice(1).replaceAll("-", " ")
+    ? capitalized(kept + renamedTo.slice(kept.length).replaceAll("-", " "))
     : displayName;
+}
+
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }

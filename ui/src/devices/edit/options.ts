@@ -1,4 +1,4 @@
-import { classesOf, type DeviceKind, wordsOfClass } from "@pi-controller/device-model";
+import { capitalized, classesOf, type DeviceKind, wordsOfClass } from "@pi-controller/device-model";
 import {
   type DeviceSettings,
   settingDefaults as defaults,
@@ -9,7 +9,7 @@ import {
 } from "@pi-controller/devices/contract";
 import { defaultStaleSeconds } from "@pi-controller/devices/mqtt";
 import { afterRestartOf, reliesOnOffRule, unattendedMsOf } from "@pi-controller/devices/unattended";
-import { capitalized, exactDuration } from "../texts.ts";
+import { exactDuration } from "../texts.ts";
 import {
   acceptedSettings,
   FOREVER,

@@ -1,8 +1,7 @@
 // The things that people own, such as a fan or a garage door, each with its kind and settings.
-import { classesOf, type DeviceClass, type DeviceKind } from "@pi-controller/device-model";
+import { capitalized, classesOf, type DeviceClass, type DeviceKind } from "@pi-controller/device-model";
 import type { Chip } from "@pi-controller/sensors/contract";
 import { folded } from "../rooms.ts";
-import { capitalized } from "../texts.ts";
 import { ON_MQTT, type Values } from "./draft.ts";
 
 export interface Preset {

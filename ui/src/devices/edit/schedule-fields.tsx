@@ -1,8 +1,8 @@
+import { capitalized } from "@pi-controller/device-model";
 import { scheduleDays } from "@pi-controller/devices/contract";
 import { Button } from "../../components/button.tsx";
 import { Field, toggledIn } from "../../forms/fields.tsx";
 import { MissingSettings } from "../../forms/missing-settings.tsx";
-import { capitalized } from "../texts.ts";
 import type { TypedPoint } from "./draft.ts";
 
 interface Properties {

@@ -1,5 +1,6 @@
 import {
   type Channel,
+  capitalized,
   type DeviceKind,
   deviceIcons,
   hasEvents,
@@ -7,7 +8,7 @@ import {
 } from "@pi-controller/device-model";
 import { useId } from "preact/hooks";
 import { SelectField } from "../../forms/fields.tsx";
-import { capitalized, channelTitle } from "../texts.ts";
+import { channelTitle } from "../texts.ts";
 import { DeviceIcon } from "../tiles/device-icon.tsx";
 import "./tile-fields.css";
 

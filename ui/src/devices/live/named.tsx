@@ -1,10 +1,10 @@
 import type { CoreClient } from "@pi-controller/client/core";
 import { listRules } from "@pi-controller/client/routes";
+import { capitalized } from "@pi-controller/device-model";
 import { useUserNames } from "../../components/user-name.tsx";
 import { useMay, usePrincipal } from "../../context.ts";
 import { useLoaded } from "../../session/session-context.ts";
 import { namesIn, withDisplayNames } from "../display-names.ts";
-import { capitalized } from "../texts.ts";
 import { useDeviceStore } from "./use-devices.ts";
 
 type Items = readonly { readonly name: string; readonly displayName?: string | undefined }[];

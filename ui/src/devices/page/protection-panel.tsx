@@ -1,4 +1,4 @@
-import { awaitsBlocks, type DeviceBlock, type DeviceTrip } from "@pi-controller/device-model";
+import { awaitsBlocks, capitalized, type DeviceBlock, type DeviceTrip } from "@pi-controller/device-model";
 import { liftBlocks, resetDevice } from "@pi-controller/devices/contract";
 import type { ComponentChildren } from "preact";
 import { Button } from "../../components/button.tsx";
@@ -9,7 +9,6 @@ import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import { Named } from "../live/named.tsx";
 import { useDeviceStore } from "../live/use-devices.ts";
-import { capitalized } from "../texts.ts";
 import { LiftButton } from "./lift-button.tsx";
 
 interface Properties {

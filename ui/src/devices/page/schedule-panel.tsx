@@ -1,7 +1,8 @@
+import { capitalized } from "@pi-controller/device-model";
 import { scheduleDays } from "@pi-controller/devices/contract";
 import { Facts, Panel } from "../../components/panel.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
-import { capitalized, valueText } from "../texts.ts";
+import { valueText } from "../texts.ts";
 
 /** A thermostat's switch points, day by day. Renders nothing for a device without a schedule. */
 export function SchedulePanel({ device: { channels, settings } }: { readonly device: ListedDevice }) {

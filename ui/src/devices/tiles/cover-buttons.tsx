@@ -1,8 +1,7 @@
-import { titleOf } from "@pi-controller/device-model";
+import { capitalized, titleOf } from "@pi-controller/device-model";
 import { Icon } from "../../components/icon.tsx";
 import type { ListedDevice } from "../live/device-store.ts";
 import type { Control } from "../live/use-control.ts";
-import { capitalized } from "../texts.ts";
 
 const COMMANDS = [
   ["open", "up"],

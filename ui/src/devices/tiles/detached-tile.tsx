@@ -1,9 +1,9 @@
+import { capitalized } from "@pi-controller/device-model";
 import type { Device } from "@pi-controller/devices/contract";
 import { namesIn, withDisplayNames } from "../display-names.ts";
 import type { Control } from "../live/use-control.ts";
 import type { Note } from "../notes.ts";
 import { hasParts, isPartOf } from "../parts.ts";
-import { capitalized } from "../texts.ts";
 import { Tile } from "./device-tile.tsx";
 import type { LastEventSource } from "./last-event-line.tsx";
 

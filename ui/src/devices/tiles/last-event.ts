@@ -1,10 +1,10 @@
 // When a device was last pressed, opened or switched on. Its list of changes knows that across restarts, unlike its state.
-import { type Channel, stateWordsOf } from "@pi-controller/device-model";
+import { type Channel, capitalized, stateWordsOf } from "@pi-controller/device-model";
 import type { Change } from "@pi-controller/history/contract";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "@pi-controller/schema";
 import { notableValue } from "../classes.ts";
 import type { ListedDevice } from "../live/device-store.ts";
-import { capitalized, clockText } from "../texts.ts";
+import { clockText } from "../texts.ts";
 import { iconOf } from "./icon-choice.ts";
 
 /** A button that is found pressed and released this soon was not held down through a restart. */

@@ -1,9 +1,8 @@
-import type { DeviceKind } from "@pi-controller/device-model";
+import { capitalized, type DeviceKind } from "@pi-controller/device-model";
 import { type DeviceSettings, isShutter, pinSettings, wiringOfClass } from "@pi-controller/devices/contract";
 import { describeAddress } from "@pi-controller/devices/mqtt";
 import { type HeaderPin, hexByte } from "@pi-controller/pins/contract";
 import type { Chip, Wire } from "@pi-controller/sensors/contract";
-import { capitalized } from "../texts.ts";
 import { pinRolesOf } from "./pin-roles.ts";
 import type { Connection } from "./wires.ts";
 

@@ -4,6 +4,7 @@
 // cores, so times are pessimistic, while CPU times and counts carry over to real Pis. `--keep DIRECTORY` leaves their data, logs and login there.
 import { mkdtempSync, rmSync } from "node:fs";
 import { parseArgs } from "node:util";
+import type { StopList } from "@pi-controller/pins/contract";
 import { capabilities } from "../capabilities.ts";
 import { Ethernet } from "../support/namespaces.ts";
 import { withCleanup } from "../support/peer-process.ts";
@@ -59,11 +60,19 @@ async function measureIdling(fleet: Fleet): Promise<void> {
   record("anon_mb", anonMb);
 }
 
+/** Only the asked peer is polled, which answers from its memory. */
 async function measureStop(fleet: Fleet, asked: FleetPeer): Promise<void> {
-  const startedMs = performance.now();
-  const answer = await fleet.send<{ unconfirmed: string[] }>(asked, "POST", "/pin-stops", {});
-  record("stop_s", (performance.now() - startedMs) / 1000, 1);
-  record("unconfirmed", answer.unconfirmed.length);
+  const ask = (method: string, input?: object) => fleet.send<StopList>(asked, method, "/pin-stops", input);
+  // Opens the connection, as a page has.
+  await ask("GET");
+  const startedMs = Date.now();
+  const { unconfirmed } = await ask("POST", {});
+  if (unconfirmed.length > 0)
+    await waitFor("all confirm", async () => (await ask("GET")).unconfirmed.length === 0, { withinMs });
+  const confirmedMs = Date.now();
+  record("stop_s", (Math.max(...fleet.members.map((peer) => peer.stoppedAtMs())) - startedMs) / 1000, 2);
+  record("confirmed_s", (confirmedMs - startedMs) / 1000, 2);
+  record("unconfirmed", unconfirmed.length);
 }
 
 async function measurePowerCut(fleet: Fleet): Promise<void> {

@@ -211,7 +211,7 @@ describe.skipIf(skipWithout(capabilities.browser) || skipWithout(capabilities.br
       await page.getByText("Your devices work through pi-b").waitFor();
       await page.getByRole("button", { name: "Stop all outputs" }).click();
       await page
-        .getByRole("dialog", { name: "Outputs are stopped" })
+        .getByRole("dialog", { name: "Not all nodes have confirmed the stop" })
         .getByRole("button", { name: "Done" })
         .click();
       await expect.poll(pumpLevel).toBe("low");

@@ -63,8 +63,17 @@ export class FleetPeer {
 
   /** The changes of other members' states that the current process has logged, oldest first. */
   changes(): LoggedChange[] {
-    const lines = readFileSync(this.#logFile).toString("utf8", this.#logOffset).split("\n");
-    return lines.flatMap((line) => readChange(line) ?? []);
+    return this.#logLines().flatMap((line) => readChange(line) ?? []);
+  }
+
+  /** When it last drove its outputs to their safe states for an emergency stop, in ms since 1970; NaN if it has not. */
+  stoppedAtMs(): number {
+    const line = this.#logLines().findLast((each) => each.includes("outputs go to their safe states"));
+    return Date.parse((JSON.parse(line ?? "{}") as { time?: string }).time ?? "");
+  }
+
+  #logLines(): string[] {
+    return readFileSync(this.#logFile).toString("utf8", this.#logOffset).split("\n");
   }
 
   /** How many other members it believes alive. */

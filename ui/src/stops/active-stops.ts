@@ -67,13 +67,13 @@ const POLL_EVERY_REFRESHES = 2;
 const NO_STOPS: StopList = { mesh: [], nodes: [], unconfirmed: [], unprotected: [] };
 
 /**
- * Loads the stops on mount, on stop events, and periodically. Only the response to setting a stop lists the nodes that
- * did not confirm it, so that list is kept until the mesh-wide stop is cleared. Its summary is kept too, if it reports a problem.
+ * Loads the stops on mount, on stop events, and periodically: more often while nodes have yet to confirm one. Only the response
+ * to setting a stop has a summary, so that is kept if it reports a problem.
  */
 export function useLoadedStops(): Loaded<StopList> {
   const maySee = useMay()("list", "gpio-stops");
-  const changes = useChanges(({ type }) => type.startsWith("gpio.stop."), POLL_EVERY_REFRESHES);
-  const unconfirmed = useRef<readonly NodeId[]>([]);
+  const pollEvery = useRef(POLL_EVERY_REFRESHES);
+  const changes = useChanges(({ type }) => type.startsWith("gpio.stop."), pollEvery.current);
   const warning = useRef<{ readonly summary?: string | undefined; readonly stopIds: string }>({
     stopIds: "",
   });
@@ -83,21 +83,23 @@ export function useLoadedStops(): Loaded<StopList> {
   );
   const list = loaded.value;
   if (list === null) return loaded;
-  if (list.mesh.length === 0) unconfirmed.current = [];
-  else if (list.unconfirmed.length > 0) unconfirmed.current = list.unconfirmed;
+  pollEvery.current = list.unconfirmed.length > 0 ? 1 : POLL_EVERY_REFRESHES;
   const stopIds = activeStops(list)
     .map(({ id }) => id)
     .join();
   if (hasStopProblem(list)) warning.current = { summary: list.summary, stopIds };
   const summary = warning.current.stopIds === stopIds ? warning.current.summary : undefined;
-  return { ...loaded, value: { ...list, summary, unconfirmed: [...unconfirmed.current] } };
+  return { ...loaded, value: { ...list, summary } };
 }
 
 /** The heading and first paragraph for the response to a stop. */
 export function stopResult(response: StopList): { readonly title: string; readonly text: string } {
-  const problem = hasStopProblem(response) ? response.summary : undefined;
+  const { summary, unconfirmed, unsafe } = response;
+  const problem = hasStopProblem(response) || unconfirmed.length > 0 ? summary : undefined;
+  const text = problem ?? "They stay in their safe state until the stop is cleared.";
+  if (unsafe !== undefined) return { title: "Not all outputs are stopped", text };
   return {
-    title: response.unsafe === undefined ? "Outputs are stopped" : "Not all outputs are stopped",
-    text: problem ?? "They stay in their safe state until the stop is cleared.",
+    title: unconfirmed.length > 0 ? "Not all nodes have confirmed the stop" : "Outputs are stopped",
+    text,
   };
 }

@@ -60,8 +60,8 @@ export function StopBanner() {
         )}
         {unconfirmed.length > 0 && (
           <p>
-            <strong>Not confirmed by {unconfirmed.toSorted().join(", ")}.</strong> Outputs there may still be
-            on.
+            <strong>Not confirmed yet by {unconfirmed.toSorted().join(", ")}.</strong> Outputs there may still
+            be on.
           </p>
         )}
         {unreachable.length > 0 && (

@@ -67,7 +67,7 @@ describe("an emergency stop whose own peer does not respond", () => {
   });
 
   it("goes through all other nodes at once in a small mesh", async () => {
-    const asked = stop(32, never);
+    const asked = stop(9, never);
     await vi.advanceTimersByTimeAsync(600);
     expect(asked).toEqual(names);
   });

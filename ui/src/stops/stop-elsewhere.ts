@@ -21,8 +21,8 @@ export const STOP_PATH = "/emergency-stop";
 
 /** A running peer responds within this time. An emergency stop must not wait for one that is down. */
 const OWN_PEER_MS = 600;
-/** In a larger mesh, each node that is sent the stop has to dial most others. */
-const FULL_MESH_SIZE = 32;
+/** In a larger mesh, it would be slower if every node that the page knows flooded it with the stop. */
+const SMALL_MESH_SIZE = 9;
 /** How many other nodes of such a mesh are sent the stop at once, and how long each has before the next one follows. */
 const LANES = 2;
 const TURN_MS = 5_000;
@@ -66,7 +66,7 @@ export async function stopAnywhere(
   if (pass === null || others.length === 0 || (await Promise.race([isSettled, isLate])) === "answered")
     return viaOwn;
   const stopThrough = ({ url }: OtherPeer) => stop(clientWith(new URL(url).origin, pass));
-  const isCostly = meshSize > FULL_MESH_SIZE && others.length > LANES;
+  const isCostly = meshSize > SMALL_MESH_SIZE && others.length > LANES;
   const viaOthers = isCostly ? stopInTurns(others, stopThrough, viaOwn) : others.map(stopThrough);
   try {
     return await Promise.any([viaOwn, ...viaOthers]);

@@ -13,20 +13,16 @@ import {
   type PinHardware,
 } from "@pi-controller/hardware";
 import { type Implementation, within } from "@pi-controller/procedures";
-import type { Service, UnsyncedPage } from "@pi-controller/runtime";
+import { type Service, Subscriptions, type UnsyncedPage } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { type PinBackups, pinBackups, settingsPart } from "./backup/pin-backups.ts";
 import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
 import { PinLimits } from "./limits/pin-limits.ts";
+import { Announcements, type AnnouncementsComponents } from "./mesh/announcements.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { KnownStops, type KnownStopsComponents } from "./mesh/known-stops.ts";
-import {
-  clearedStopsProcedure,
-  ownerProcedures,
-  pinStatesProcedure,
-  repeatedStopProcedure,
-} from "./mesh/owner-procedures.ts";
+import { ownerProcedures, pinStatesProcedure } from "./mesh/owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
 import type { ReservationNames } from "./mesh/reservation-names.ts";
 import { type StopCheck, stopCheck } from "./mesh/stop-check.ts";
@@ -55,7 +51,7 @@ export interface PinMachine {
 export interface PinsComponents
   extends Pick<
       PinOwnerComponents,
-      "evidence" | "knowsUser" | "events" | "overlays" | "seal" | "random" | "thefts"
+      "evidence" | "knowsUser" | "events" | "onStopsChanged" | "overlays" | "seal" | "random" | "thefts"
     >,
     Pick<AgreedSettingsComponents, "calls" | "signatures" | "signer" | "isMember" | "trust">,
     Pick<GpioUseCaseComponents, "procedures" | "nodes" | "now" | "clock" | "logger"> {
@@ -63,7 +59,7 @@ export interface PinsComponents
   /** Gives the present name of a device, whose reservations have its id. */
   readonly nameOfDevice?: ((id: string) => string) | undefined;
   readonly machine: PinMachine;
-  readonly network: GpioUseCaseComponents["network"] & MeshCatchUpComponents["network"];
+  readonly network: AnnouncementsComponents["network"] & MeshCatchUpComponents["network"];
   /** See `MeshContext.isCardChanged`. */
   readonly isCardChanged: boolean;
   readonly board: () => Promise<Board>;
@@ -150,7 +146,11 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     },
   });
   const shared = { ...components, settings, ...stopsOf(() => service) };
-  const useCases = gpioUseCases({ ...shared, feed: pins.changes });
+  const announcements = new Announcements({
+    ...shared,
+    obey: async (stop) => (await pins.ownerToStop()).obeyStop(stop),
+  });
+  const useCases = gpioUseCases({ ...shared, announcements, feed: pins.changes });
   const backups = pinBackups({ ...components, pinLimits, settings, useCases });
   return {
     ...backups,
@@ -177,11 +177,9 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       applyChangedCard: () => pins.settleOldCard(),
     },
     procedures: [
-      clearedStopsProcedure(settings),
-      repeatedStopProcedure(settings, () => pins.ownerToStop()),
       ...ownerProcedures(
         () => pins.owner(),
-        () => pins.ownerToStop(),
+        async () => (await pins.ownerToStop()).owner,
         useCases.turnsOff,
       ),
       pinStatesProcedure({ clock, feed: pins.changes, owner: () => pins.owner() }),
@@ -189,7 +187,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       ...pinProcedures(useCases),
       ...(limits.procedures ?? []),
     ],
-    storageServices: [onDisk(stored, settings), ...(limits.storageServices ?? [])],
+    storageServices: [onDisk(stored, settings, announcements), ...(limits.storageServices ?? [])],
     safetyServices: [pins],
     suspend: (reason) => pins.suspend(reason),
     countReserved: () => reservationsIn(own, self).filter(({ state }) => state === "granted").length,
@@ -204,14 +202,19 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   };
 }
 
-function onDisk(stored: StoredAtStart, settings: AgreedSettings): Service {
+function onDisk(stored: StoredAtStart, settings: AgreedSettings, announcements: Announcements): Service {
+  const subscriptions = new Subscriptions();
   return {
     name: "pins on disk",
     async start() {
       stored.read();
       await settings.start();
+      announcements.serve(subscriptions);
     },
-    stop: () => settings.stop(),
+    stop() {
+      subscriptions.end();
+      return settings.stop();
+    },
   };
 }
 

@@ -37,11 +37,9 @@ export function pinsFeature(
       procedures: calls,
       nodes: membership,
       events: {
-        emit(type, data, correlationId) {
-          events.emit(type, { node: network.self, data, correlationId });
-          if (type.startsWith("gpio.stop.")) stopEvents.emit();
-        },
+        emit: (type, data, correlationId) => events.emit(type, { node: network.self, data, correlationId }),
       },
+      onStopsChanged: () => stopEvents.emit(),
       isMember: (id) => trust.view.members.has(id),
       knowsUser(userName) {
         const user = userByName(trust.view, userName);

@@ -6,6 +6,7 @@ import { StartPage } from "../../components/pages.tsx";
 import { useClient, useIdentity } from "../../context.ts";
 import { FormDialog } from "../../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
+import { stopResult } from "../../stops/active-stops.ts";
 import { stopOutputs } from "../../stops/stop-elsewhere.ts";
 import { UnprotectedDevices } from "../../stops/unprotected-devices.tsx";
 import { RecoveryCodes, SetupForm } from "./setup.tsx";
@@ -52,9 +53,12 @@ function EmergencyStop() {
   const [stopped, setStopped] = useState<Awaited<ReturnType<typeof stopOutputs>> | null>(null);
   if (!rulesAllow(rules, { verb: "create", resource: "gpio-stops" })) return null;
   if (stopped !== null) {
+    const { text, title } = stopResult(stopped);
     return (
       <>
-        <p role="status">Outputs are stopped. Nodes that are down stop theirs as soon as they reconnect.</p>
+        <p role="status">
+          {title}. {text}
+        </p>
         <UnprotectedDevices list={stopped} />
       </>
     );

@@ -12,6 +12,7 @@ import {
   listReservations,
   listStops,
   reservePin,
+  type StopList,
   scanI2c,
   showPins,
   stopAllPins,
@@ -69,10 +70,7 @@ export const tables: readonly CommandEntry[] = [
       { title: "Reason", of: ({ reason }) => reason },
       { title: "Id", isWide: true, of: ({ id }) => id },
     ],
-    note: ({ unprotected }) =>
-      unprotected.length === 0
-        ? null
-        : `These devices have no safe transaction, so their outputs may still be on: ${unprotected.map(unprotectedDeviceText).join(", ")}`,
+    note: stopsNote,
   }),
   command(showPins, {
     name: "pins header",
@@ -113,4 +111,16 @@ export function valueText(observed: Observed | null): string | null {
   // The flag outlasts the emergency stop, until the pin is next written.
   if (dutyCycle === null) return level ?? (stopped ? "safe state" : null);
   return `${Math.round(dutyCycle * 1_000) / 10}%${frequencyHz === null ? "" : `,${frequencyHz}Hz`}`;
+}
+
+function stopsNote({ summary, unconfirmed, unprotected }: StopList): string | null {
+  const notes = [
+    // A summary names these nodes itself.
+    summary === undefined &&
+      unconfirmed.length > 0 &&
+      `These nodes have not confirmed the stop, so their outputs may still be on: ${unconfirmed.join(", ")}`,
+    unprotected.length > 0 &&
+      `These devices have no safe transaction, so their outputs may still be on: ${unprotected.map(unprotectedDeviceText).join(", ")}`,
+  ];
+  return notes.filter(Boolean).join(". ") || null;
 }

@@ -1,4 +1,4 @@
-import { type EmergencyStop, reservationRequestSchema } from "@pi-controller/hardware/schemas";
+import { reservationRequestSchema } from "@pi-controller/hardware/schemas";
 import type { CallContext, ProcedureDefinition } from "@pi-controller/procedures";
 import { MeshError } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
@@ -20,13 +20,6 @@ const { node: _, ...request } = reservationRequestSchema.parse({
   mode: { kind: "output" },
 });
 const write = { id, token, value: { level: "high" } } as const;
-const stop: EmergencyStop = {
-  id: "stop-1",
-  cause: "user",
-  by: "ada",
-  reason: "smoke",
-  since: "2026-01-01T00:00:00.000Z",
-};
 const asked: { readonly [Of in Name]: Given<Of> } = {
   describe: {},
   list: { ids: [id] },
@@ -40,7 +33,7 @@ const asked: { readonly [Of in Name]: Given<Of> } = {
   i2c: { id, transaction: { token, operations: [{ op: "read", length: 1 }] } },
   spi: { id, transaction: { token, transfers: [{ bytes: [1] }] } },
   scan: { bus: 1 },
-  stop: { request: { reason: "smoke" }, ofMesh: stop },
+  stop: { request: { reason: "smoke" } },
   clear: { ids: ["stop-1"] },
 };
 const names = Object.keys(asked) as readonly Name[];
@@ -87,14 +80,14 @@ describe("a request to another node's pins", () => {
     await finish(ask("reserve", { request }, whole));
     await finish(ask("release", { id, token: null, force: true }));
     await finish(ask("list", { ids: null }));
-    await finish(ask("stop", { request: { reason: "" }, ofMesh: null }));
+    await finish(ask("stop", { request: { reason: "" } }));
     expect(owner.asked[0]).toMatchObject({
       given: { request },
       context: { idempotencyKey: "the-same-again" },
     });
     expect(owner.asked[1]?.given).toEqual({ id, options: { token: undefined, force: true } });
     expect(owner.asked[2]?.given).toEqual({ ids: undefined });
-    expect(owner.asked[3]?.given).toEqual({ request: { reason: "" }, ofMesh: undefined });
+    expect(owner.asked[3]?.given).toEqual({ request: { reason: "" } });
   });
 
   it("is rejected without valid evidence, before it reaches the owner", async () => {

@@ -1,7 +1,6 @@
 import {
   amendmentSchema,
   busResultSchema,
-  emergencyStopSchema,
   fencingTokenSchema,
   i2cTransactionSchema,
   mayBeOff,
@@ -39,8 +38,6 @@ import {
   writeResultSchema,
 } from "../owner/pin-owner.ts";
 import { isIdOf } from "../reservation-id.ts";
-import type { AgreedSettings } from "../settings/agreed-settings.ts";
-import { settingSchema } from "../settings/setting.ts";
 
 const id = reservationIdSchema;
 /** An upper bound on an owner's granted and queued reservations. */
@@ -115,52 +112,13 @@ export const pinOwner = {
     { bus: z.int().min(0).max(99), only: z.int().min(0).max(127).optional() },
     z.array(z.int().min(0).max(127)).max(128).readonly(),
   ),
-  stop: {
-    ...ofOwner(
-      "stop",
-      { request: stopRequestSchema, ofMesh: emergencyStopSchema.nullable() },
-      stopAnswerSchema,
-    ),
-    isUrgent: true,
-  },
+  stop: { ...ofOwner("stop", { request: stopRequestSchema }, stopAnswerSchema), isUrgent: true },
   clear: ofOwner(
     "clear",
     { ids: z.array(z.string().min(1).max(64)).max(1_024).readonly().nullable() },
     stopAnswerSchema.shape.stops,
   ),
 } as const;
-
-/** Carries the clearing of mesh-wide stops past the mesh document, which a full disk keeps from being written or received. */
-export const takeClearedStops = ofOwner(
-  "take-cleared-stops",
-  { settings: z.array(settingSchema).max(1_024).readonly(), isPublished: z.boolean() },
-  z.null(),
-);
-
-/** It checks no right, because each setting has the signature of the user who has cleared the stop. */
-export function clearedStopsProcedure(agreed: Pick<AgreedSettings, "takeCleared">): Implementation {
-  return implement(takeClearedStops, async (cleared) => {
-    await agreed.takeCleared(cleared);
-    return null;
-  });
-}
-
-/** Repeats a mesh-wide stop that the node has not confirmed. Unlike a first request, it does nothing once the stop is cleared. */
-export const repeatStop = {
-  ...ofOwner("repeat-stop", { stop: emergencyStopSchema }, z.null()),
-  isUrgent: true,
-} as const;
-
-export function repeatedStopProcedure(
-  agreed: Pick<AgreedSettings, "hasCleared">,
-  ownerToStop: () => Promise<Pick<PinOwner, "stop">>,
-): Implementation {
-  return implement(repeatStop, async ({ stop }, context) => {
-    const owner = await ownerToStop();
-    if (!agreed.hasCleared(stop)) await owner.stop({ reason: stop.reason }, context, stop);
-    return null;
-  });
-}
 
 /**
  * @param owner resolves once this node's owner accepts requests
@@ -230,9 +188,7 @@ export function ownerProcedures(
       (await owner()).spi(id, transaction, context),
     ),
     implement(pinOwner.scan, async ({ bus, only }, context) => (await owner()).scan(bus, context, only)),
-    implement(pinOwner.stop, async ({ request, ofMesh }, context) =>
-      (await ownerToStop()).stop(request, context, ofMesh ?? undefined),
-    ),
+    implement(pinOwner.stop, async ({ request }, context) => (await ownerToStop()).stop(request, context)),
     implement(pinOwner.clear, async ({ ids }, context) => (await owner()).clear(ids ?? undefined, context)),
   ];
 }

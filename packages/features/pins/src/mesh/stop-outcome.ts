@@ -1,13 +1,13 @@
 import type { NodeId } from "@pi-controller/schema";
 import type { StopList } from "../contract/schemas/safety.ts";
-import type { StopProblems } from "../owner/pin-owner.ts";
+import type { StopOutcome } from "../owner/pin-owner.ts";
 
 /** How one node has responded to a stop. */
 export interface StopResponse {
   readonly node: NodeId;
   readonly nodeName: string;
   readonly isConfirmed: boolean;
-  readonly problems?: StopProblems | undefined;
+  readonly problems?: StopOutcome | undefined;
 }
 
 /** Completes the list of stops to the answer to a stop, which says first what has happened to the outputs. */

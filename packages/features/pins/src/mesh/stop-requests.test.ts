@@ -216,15 +216,15 @@ describe("a mesh-wide emergency stop", () => {
     expect(await write(0)).toBe("done");
   });
 
-  it("reaches all nodes even if only this node can authenticate the user", async () => {
+  it("is confirmed by all nodes even if only this node can authenticate the user", async () => {
     const context = contextOf("ada", {
       evidence: async () => {
         throw new Error("good for this node alone");
       },
     });
     const { unconfirmed } = await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, context));
-    expect(unconfirmed).toEqual([nodeIdOf(1), nodeIdOf(2)]);
-    await mesh.until(() => levels().every((level) => level === "low"));
+    expect(unconfirmed).toEqual([]);
+    expect(levels()).toEqual(["low", "low", "low"]);
   });
 
   it("is rejected without the required right", async () => {

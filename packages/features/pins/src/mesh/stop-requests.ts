@@ -1,64 +1,66 @@
 import { hash, randomUUID } from "node:crypto";
 import { DEVICE_HOLDER, type EmergencyStop, type ReservationRecord } from "@pi-controller/hardware/schemas";
-import { type CallContext, demand } from "@pi-controller/procedures";
-import { errorCode, sleep, unlessLate } from "@pi-controller/runtime";
+import { type CallContext, demand, isGone } from "@pi-controller/procedures";
+import { errorCode, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { reservationsIn } from "../collections.ts";
 import type { StopList, StopRequest, UnprotectedDevice } from "../contract/schemas/safety.ts";
 import { requireOwnStops } from "../contract/unnamed-stops.ts";
 import { standInFor } from "../ledger/stop-limit.ts";
+import type { StopOutcome } from "../owner/pin-owner.ts";
+import { holds, settingsCollection, stopKey } from "../settings/setting.ts";
 import type { GpioUseCases } from "../use-cases.ts";
-import { withTimeout } from "./call-context.ts";
+import { SILENCE_MS, type Wait } from "./announcements.ts";
 import { KnownStops, type KnownStopsComponents } from "./known-stops.ts";
-import { pinOwner, repeatStop, takeClearedStops } from "./owner-procedures.ts";
+import { pinOwner } from "./owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
-import { type StopResponse, withOutcome } from "./stop-outcome.ts";
+import { withOutcome } from "./stop-outcome.ts";
 
-type Components = KnownStopsComponents & Pick<GpioUseCaseComponents, "clock" | "events" | "nodes" | "now">;
+type Components = KnownStopsComponents &
+  Pick<GpioUseCaseComponents, "announcements" | "clock" | "events" | "nodes" | "now">;
 
-/** A node that has not confirmed by then is told again, and also learns of the stop from the mesh document. */
-const CONFIRMED_WITHIN_MS = 2_000;
-/** In a large mesh, most nodes have to be dialled first. So the wait applies to each this many of them. */
-const NODES_PER_WAIT = 8;
-/** The wait is also capped at this share of the timeout, so that the caller learns which nodes did not confirm. */
+/** The share of a request's timeout in which nodes can confirm, so that the caller learns which have not. */
 const CONFIRMED_FRACTION = 0.75;
-/** Enough waits for a link to be found dead, and for a slow handshake through a relay. */
+/** Enough for a link to be found dead, and for a node to connect again. */
 const MAX_REPEATS = 10;
 
-/**
- * Emergency stop requests. A node's stop goes to that node; a mesh-wide one goes to all, and into the mesh document.
- */
+/** Emergency stop requests. A node's stop goes to that node; a mesh-wide one is announced to all, and put into the mesh document. */
 export function stopRequests(components: Components): Pick<GpioUseCases, "stops" | "stop" | "clear"> {
-  const { clock, events, logger, nodes, now, procedures, settings } = components;
-  const { self } = components.network;
+  const { announcements, clock, events, logger, nodes, now, procedures, settings } = components;
   const known = new KnownStops(components);
+  const isAwaited = (node: NodeId) => !isGone(nodes, node);
 
-  /**
-   * Stops the local pins first. Then it concurrently notifies every node that may be reachable, and writes the mesh
-   * document for the rest. A failure of one part does not prevent the others.
-   */
+  /** The announcement and the document do not depend on each other, so the failure of one still lets the other arrive. */
   async function stopAll(request: StopRequest, context: CallContext): Promise<StopList> {
     demand(context.requester, { verb: "create", resource: "gpio-stops" });
     const standing = known.ofMesh();
     const asked = recordOf(request, context);
     // An active stop with the same id is set again, because it may just have been cleared elsewhere.
     const isKnown = standing.some(({ id }) => id === asked.id);
-    const record = isKnown ? asked : (standInFor(asked, standing) ?? asked);
-    const others = nodes.all().filter((node) => node !== self);
-    const brief = untilConfirmed(context, others.length);
-    const responses = Promise.all(
-      [self, ...others].map((node) => tell(components, { node, request, ofMesh: record }, brief)),
-    );
-    // Each node that confirms the stop publishes it too, and retries until its disk accepts it.
+    const stop = isKnown ? asked : (standInFor(asked, standing) ?? asked);
+    const confirmed = new Map<NodeId, StopOutcome>();
+    const timeoutMs = context.timeoutMs * CONFIRMED_FRACTION;
+    const announcing = announcements.announce({ stop }, { confirmed, isAwaited, timeoutMs });
+    // If this fails, each node that has the stop publishes it, and retries until its disk accepts it.
     const publishing = settings
-      .putStop(record, context)
+      .putStop(stop, context)
       .catch((error: unknown) => logger.warn({ error }, "Failed to publish a mesh-wide emergency stop"));
-    await unlessLate(clock, brief.timeoutMs / 2, publishing, async () => undefined);
-    const responded = await responses;
-    const later = { ...context, signal: undefined, timeoutMs: confirmationWaitMs(others.length) };
-    for (const { node } of responded.filter((each) => !each.isConfirmed && each.node !== self))
-      void tellAgain(components, known, { node, stop: record }, later);
-    return withOutcome(list(context), responded);
+    const { by, cause, id, reason } = stop;
+    if (!isKnown && stop === asked)
+      events.emit("gpio.stop.set", { scope: "mesh", cause, by, reason, stop: id }, context.correlationId);
+    await unlessLate(clock, Math.min(SILENCE_MS, timeoutMs) / 2, publishing, async () => undefined);
+    await announcing;
+    const responses = nodes.all().map((node) => ({
+      node,
+      nodeName: nodes.nameOf(node),
+      isConfirmed: confirmed.has(node),
+      problems: confirmed.get(node),
+    }));
+    const answer = withOutcome(list(context), responses);
+    if (answer.unconfirmed.length > 0)
+      logger.warn({ nodes: answer.unconfirmed }, "Not all nodes have confirmed the mesh-wide emergency stop");
+    void repeat(components, known, stop, { confirmed, isAwaited, timeoutMs: Infinity });
+    return answer;
   }
 
   function recordOf({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
@@ -90,16 +92,12 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     stops(context) {
       demand(context.requester, { verb: "list", resource: "gpio-stops" });
       known.refresh(context);
-      return list(context);
+      return { ...list(context), unconfirmed: unconfirmedNodes(components, known.ofMesh()) };
     },
 
     async stop(node, request, context) {
       if (node === null) return stopAll(request, context);
-      const { problems, stops } = await procedures.call(
-        pinOwner.stop,
-        { node, request, ofMesh: null },
-        context,
-      );
+      const { problems, stops } = await procedures.call(pinOwner.stop, { node, request }, context);
       if (problems?.isPublished === false) known.remember(node, stops);
       const response = { node, nodeName: nodes.nameOf(node), isConfirmed: true, problems };
       return withOutcome(list(context, { node, stops }), [response]);
@@ -123,57 +121,35 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
   };
 }
 
-function confirmationWaitMs(nodeCount: number): number {
-  return CONFIRMED_WITHIN_MS * Math.max(1, Math.floor(nodeCount / NODES_PER_WAIT));
-}
-
-function untilConfirmed(context: CallContext, nodeCount: number): CallContext {
-  return withTimeout(
-    context,
-    Math.min(confirmationWaitMs(nodeCount), context.timeoutMs * CONFIRMED_FRACTION),
-  );
-}
-
-/** Passes a mesh-wide stop to one node. Never rejects. */
-async function tell(
-  { logger, nodes, procedures }: Components,
-  input: { readonly node: NodeId; readonly request: StopRequest; readonly ofMesh: EmergencyStop },
-  context: CallContext,
-): Promise<StopResponse> {
-  const { node } = input;
-  const nodeName = nodes.nameOf(node);
-  try {
-    const { problems } = await procedures.call(pinOwner.stop, input, context);
-    return { node, nodeName, isConfirmed: true, problems };
-  } catch (error) {
-    logger.warn({ error, node }, "A node has not confirmed the mesh-wide emergency stop.");
-    return { node, nodeName, isConfirmed: false };
-  }
-}
-
 /**
- * Repeats a stop that may have gone down a dead link, while the network goes on looking for a relay. One long attempt
- * could deliver the stop long after it was cleared. Never rejects.
+ * Tells all nodes which have confirmed a stop, and asks the others again. One may have had no connection, or the node that was to
+ * pass on its confirmation may have died.
  */
-async function tellAgain(
-  { clock, logger, procedures }: Components,
+async function repeat(
+  { announcements, nodes }: Components,
   known: KnownStops,
-  input: { readonly node: NodeId; readonly stop: EmergencyStop },
-  context: CallContext,
+  stop: EmergencyStop,
+  wait: Wait,
 ): Promise<void> {
-  const isActive = () => known.ofMesh().some(({ id }) => id === input.stop.id);
-  for (let count = 0; count < MAX_REPEATS && isActive(); count++) {
-    try {
-      await procedures.call(repeatStop, input, context);
-      return;
-    } catch (error) {
-      logger.debug({ error, node: input.node }, "Could not repeat a mesh-wide emergency stop");
-      const code = errorCode(error);
-      // This error can come at once, which would use up the repeats.
-      if (code === "UNAVAILABLE") await sleep(clock, context.timeoutMs);
-      else if (code !== "DEADLINE_EXCEEDED") return;
-    }
+  const { confirmed, isAwaited } = wait;
+  for (let count = 0; count < MAX_REPEATS && known.ofMesh().some(({ id }) => id === stop.id); count++) {
+    const isLast = nodes.all().every((node) => confirmed.has(node) || !isAwaited(node));
+    await announcements.announce({ stop, confirmed: [...confirmed.keys()] }, wait);
+    if (isLast) return;
   }
+}
+
+/** Each node also records a stop in its own document. That counts for a node that was away, and after this node's restart. */
+function unconfirmedNodes(
+  { announcements, documents, network, nodes }: Components,
+  stops: readonly EmergencyStop[],
+): NodeId[] {
+  const hasStopped = (node: NodeId, stop: EmergencyStop) =>
+    announcements.hasConfirmed(node, stop) ||
+    holds(documents.node(node).collection(settingsCollection).get(stopKey(stop.id)), stop);
+  return nodes
+    .all()
+    .filter((node) => node !== network.self && !stops.every((stop) => hasStopped(node, stop)));
 }
 
 /**
@@ -182,7 +158,7 @@ async function tellAgain(
  * @throws as `AgreedSettings.clearStops`
  */
 async function clearMeshStops(
-  { logger, network, nodes, procedures, settings }: Components,
+  { announcements, network, nodes, procedures, settings }: Components,
   { ids, unpublished }: { readonly ids: readonly string[]; readonly unpublished: readonly EmergencyStop[] },
   context: CallContext,
 ): Promise<number> {
@@ -200,15 +176,13 @@ async function clearMeshStops(
   const cleared = await settings.clearStops(context, [...named, ...refused]);
   const own = unpublished.map(({ id }) => id);
   if (own.length > 0) await procedures.call(pinOwner.clear, { node: network.self, ids: own }, context);
-  const brief = untilConfirmed(context, others.length);
-  const tellCleared = (node: NodeId) =>
-    procedures
-      .call(takeClearedStops, { node, ...cleared }, brief)
-      .catch((error: unknown) =>
-        logger.debug({ error, node }, "A node will learn of the clearing from the document"),
-      );
+  // A full disk keeps the clearing out of the document, or keeps a node from receiving that.
   if (cleared.settings.length > 0)
-    await Promise.all(others.filter((node) => nodes.stateOf(node) === "alive").map(tellCleared));
+    await announcements.announce(cleared, {
+      confirmed: new Map(),
+      isAwaited: (node) => nodes.stateOf(node) === "alive",
+      timeoutMs: context.timeoutMs * CONFIRMED_FRACTION,
+    });
   return cleared.settings.length;
 }
 

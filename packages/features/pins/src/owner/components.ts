@@ -46,6 +46,8 @@ export interface PinOwnerComponents {
   /** The other nodes' documents, for the tenants' usage there. */
   readonly otherNodes: () => Iterable<{ readonly node: NodeId; readonly document: ReadonlyDocument }>;
   readonly events: GpioEvents;
+  /** Called when a stop was set or cleared and the outputs have followed, even if a full disk keeps that out of the documents. */
+  readonly onStopsChanged?: () => void;
   readonly evidence: Pick<UserEvidence, "verifyIntent">;
   /** @returns undefined when the mesh has no such user, or the user is disabled */
   readonly knowsUser: (userName: string) => { readonly userId: string | null } | undefined;

@@ -133,9 +133,9 @@ export class OwnPins implements Service {
   }
 
   /** As `owner`, but does not wait for outputs to be restored: a stop has to come before that. */
-  async ownerToStop(): Promise<Pick<PinOwner, "stop">> {
+  async ownerToStop(): Promise<Pick<OwnerService, "obeyStop" | "owner">> {
     if (this.#suspension !== undefined) throw this.#suspension;
-    return (await this.#takingStops()).service.owner;
+    return (await this.#takingStops()).service;
   }
 
   /** Resolves as soon as the drivers run, which can be long before the owner is ready. @throws as `owner` */

@@ -232,13 +232,9 @@ export class OwnerRequests implements PinOwner {
    * Bypasses the queue and the readiness check, because it has to work when nothing else does. It also ignores idempotency
    * keys, because an earlier stop with the same key may have been cleared since.
    */
-  async stop(
-    request: StopRequest,
-    context: CallOrigin,
-    ofMesh?: EmergencyStop,
-  ): ReturnType<PinOwner["stop"]> {
+  async stop(request: StopRequest, context: CallOrigin): ReturnType<PinOwner["stop"]> {
     const { emergency, stops } = this.#parts;
-    const problems = await emergency.set(request, context, ofMesh);
+    const problems = await emergency.set(request, context);
     return { stops: stops.of("node"), problems };
   }
 

@@ -11,7 +11,7 @@ import type { LeaseFile, Leases } from "./leases/lease-file.ts";
 import { endStolen } from "./leases/thefts.ts";
 import { OwnerRequests } from "./owner-requests.ts";
 import type { OwnerParts } from "./parts.ts";
-import type { PinOwner } from "./pin-owner.ts";
+import type { PinOwner, StopOutcome } from "./pin-owner.ts";
 import { recordReconciler } from "./records/record-reconciler.ts";
 import type { ChangeFeed } from "./reporting/change-ring.ts";
 import type { Reservation } from "./reservation.ts";
@@ -216,6 +216,11 @@ export class OwnerService implements Service {
   /** Reports that a hardware alarm began or ended. The policy decides what happens to outputs. */
   onAlarm(kind: AlarmKind, on: boolean): void {
     this.#emergency.onAlarm(kind, on);
+  }
+
+  /** See `EmergencyStops.obey`. */
+  obeyStop(stop: EmergencyStop): Promise<StopOutcome> {
+    return this.#emergency.obey(stop);
   }
 
   /** This node's own active stops. On a full disk, its document may still have cleared ones. */

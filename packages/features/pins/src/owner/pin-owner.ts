@@ -117,24 +117,23 @@ export interface PinOwner {
   spi(id: ReservationId, transaction: SpiTransaction, context: CallOrigin): Promise<BusResult>;
   /** @param only probes just this address */
   scan(bus: number, context: CallOrigin, only?: number): Promise<readonly number[]>;
-  /**
-   * Puts every output in its safe state first, and then latches the stop. It waits at most a second for the disk.
-   *
-   * @param ofMesh for a mesh-wide stop: the record for the mesh document, which may already have it. This needs the right for
-   *   all nodes, and `by` must be the caller
-   */
-  stop(request: StopRequest, context: CallOrigin, ofMesh?: EmergencyStop): Promise<StopAnswer>;
+  /** Puts every output of this node in its safe state, and keeps it there. It waits at most a second for the disk. */
+  stop(request: StopRequest, context: CallOrigin): Promise<StopAnswer>;
   /** Clears the named stops of this node, or else the caller's own. Outputs stay safe until the next write. */
   clear(ids: readonly string[] | undefined, context: CallOrigin): Promise<readonly EmergencyStop[]>;
 }
 
-const stopProblemsSchema = z.object({
+export const stopOutcomeSchema = z.object({
   /** The resources that did not reach their safe state. */
   unsafe: z.array(z.string().max(64)).max(4_096),
-  /** Whether the stop is in a document, where other nodes see it. */
-  isPublished: z.boolean(),
   /** Whether the stop would survive a power cut. */
   isSaved: z.boolean(),
+});
+export type StopOutcome = z.infer<typeof stopOutcomeSchema>;
+
+const stopProblemsSchema = stopOutcomeSchema.extend({
+  /** Whether the stop is in a document, where other nodes see it. */
+  isPublished: z.boolean(),
 });
 export type StopProblems = z.infer<typeof stopProblemsSchema>;
 

@@ -238,7 +238,7 @@ export class AgreedSettings implements Service {
    * a stop pass, this node signs as a witness, since stopping is the safe choice. A new stop that reuses the id of a
    * cleared one takes effect.
    *
-   * @param author omitted if another node forwarded the stop
+   * @param author omitted if another node has announced the stop
    * @throws as `WritableDocument.transact`
    */
   async putStop(stop: EmergencyStop, author?: Author): Promise<void> {

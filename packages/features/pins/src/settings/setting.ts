@@ -13,6 +13,10 @@ const MAX_VERSION = 2 ** 48;
 const stopSettingSchema = emergencyStopSchema.extend({ clearedBy: z.string().max(64).optional() });
 export type StopSetting = z.infer<typeof stopSettingSchema>;
 
+/** A member, and its signature of a digest. */
+export const witnessSchema = z.object({ node: nodeIdSchema, signature: z.string().max(128) });
+export type Witness = z.infer<typeof witnessSchema>;
+
 /**
  * A mesh-wide emergency stop, stored as `gpio-settings/<id>` in the mesh document. Any member can
  * write there, so a setting is trusted only through its signatures.
@@ -27,7 +31,7 @@ export const settingSchema = z.object({
   /** The signed intent of the user who set it. */
   signature: z.string().max(8_192).nullable(),
   /** For a stop: the member that received the request, and its signature attesting to that. */
-  witness: z.object({ node: nodeIdSchema, signature: z.string().max(128) }).nullable(),
+  witness: witnessSchema.nullable(),
   // Only the quotas and the policy had one.
   ...lineageField,
 });
@@ -98,4 +102,9 @@ export function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
 /** @param known the setting under the stop's key */
 export function clears(known: StopSetting | undefined, stop: EmergencyStop): boolean {
   return known !== undefined && isCleared(known) && versionOfStop(known) >= versionOfStop(stop);
+}
+
+/** Whether the setting under a stop's key is that stop or a later one, and is not cleared. */
+export function holds(setting: Setting | undefined, stop: EmergencyStop): boolean {
+  return setting !== undefined && !isCleared(setting.value) && setting.version >= versionOfStop(stop);
 }

@@ -127,8 +127,8 @@ export class RecordingOwner implements PinOwner {
   scan(bus: number, context: CallOrigin) {
     return this.#answer("scan", { bus }, context, [0x48]);
   }
-  stop(request: unknown, context: CallOrigin, ofMesh?: unknown) {
-    return this.#answer("stop", { request, ofMesh }, context, { stops: [] });
+  stop(request: unknown, context: CallOrigin) {
+    return this.#answer("stop", { request }, context, { stops: [] });
   }
   clear(ids: readonly string[] | undefined, context: CallOrigin) {
     return this.#answer("clear", { ids }, context, []);

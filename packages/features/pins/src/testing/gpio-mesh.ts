@@ -17,6 +17,7 @@ import {
   type Logger,
   type Random,
   type Service,
+  Subscriptions,
   seededRandom,
   silentLogger,
   startAll,
@@ -25,13 +26,9 @@ import {
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { PinLimits } from "../limits/pin-limits.ts";
+import { Announcements } from "../mesh/announcements.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
-import {
-  clearedStopsProcedure,
-  ownerProcedures,
-  pinStatesProcedure,
-  repeatedStopProcedure,
-} from "../mesh/owner-procedures.ts";
+import { ownerProcedures, pinStatesProcedure } from "../mesh/owner-procedures.ts";
 import type { GpioEvents, PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";
@@ -257,6 +254,7 @@ export class GpioMesh {
     const now = () => clock.now();
     const others = () => [...this.#machines.keys()].filter((other) => other !== id);
     const seal: Seal = { mac: (text) => createHmac("sha256", id).update(text).digest("base64") };
+    const witnessing = { signer: simulatedSigner(id), isMember: (node: NodeId) => this.#machines.has(node) };
     const settings = new AgreedSettings(
       {
         ...common,
@@ -266,8 +264,7 @@ export class GpioMesh {
         signatures,
         trust: unchangingTrust,
         calls: { call: (...call) => procedures.call(...call) },
-        signer: simulatedSigner(id),
-        isMember: (node) => this.#machines.has(node),
+        ...witnessing,
         otherDocuments: () => others().map((node) => documents.node(node)),
       },
       { self: id },
@@ -330,10 +327,14 @@ export class GpioMesh {
       now,
       nodes,
     };
-    const gpio = gpioUseCases(components);
+    const announcements = new Announcements({
+      ...components,
+      ...witnessing,
+      obey: (stop) => service.obeyStop(stop),
+    });
+    announcements.serve(new Subscriptions());
+    const gpio = gpioUseCases({ ...components, announcements });
     procedures.add([
-      clearedStopsProcedure(settings),
-      repeatedStopProcedure(settings, async () => owner),
       ...ownerProcedures(async () => owner),
       pinStatesProcedure({ clock, feed, owner: async () => owner }),
       ...pinProcedures(gpio),

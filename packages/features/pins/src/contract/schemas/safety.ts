@@ -78,7 +78,7 @@ export const stopListSchema = z.object({
   unsaved: z.array(nodeIdSchema).optional(),
   mesh: z.array(emergencyStopSchema),
   nodes: z.array(z.object({ node: nodeIdSchema, nodeName: z.string(), stops: z.array(emergencyStopSchema) })),
-  /** Nodes that have not confirmed a mesh-wide stop. They apply it as soon as they are reachable. */
+  /** Nodes that have not confirmed a mesh-wide stop yet. They apply it as soon as they are reachable. Only in the list, and in the response to such a stop. */
   unconfirmed: z.array(nodeIdSchema),
   /** The devices of stopped nodes whose outputs may still be on. */
   unprotected: z.array(unprotectedDeviceSchema),

@@ -208,6 +208,15 @@ export class ActiveStops {
     this.look();
   }
 
+  /** Unlatches the mesh-wide stops that another node has published, or that a user has cleared. Call `look` next. */
+  unlatchAgreed(): void {
+    const { settings } = this.#components;
+    for (const [id, { scope, stop }] of this.#latched) {
+      const isAgreed = settings.hasCleared(stop) || settings.stops().some((each) => each.id === id);
+      if (scope === "mesh" && isAgreed) this.#latched.delete(id);
+    }
+  }
+
   /**
    * Persists a stop.
    *

@@ -202,14 +202,14 @@ describe("emergency stops", () => {
     expect(await machine.write(held, "low")).toBe("ok");
   });
 
-  it("of the whole mesh can be sent directly, but only in the caller's own name", async () => {
+  it("of the whole mesh are published by a node that obeys them, if nobody else does so", async () => {
     const since = new Date(machine.clock.now()).toISOString();
     const record: EmergencyStop = { id: "stop-of-all", cause: "user", by: "eve", reason: "", since };
-    const told = (by: string) => machine.finish(machine.owner.stop({ reason: "" }, originOf(by), record));
-    expect(await codeOf(told("ada"))).toBe("INVALID_ARGUMENT");
-    expect(await told("eve")).toEqual({ stops: [] });
-    expect(machine.settings.stops()).toEqual([record]);
+    expect(await machine.finish(machine.service.obeyStop(record))).toEqual({ unsafe: [], isSaved: true });
     expect(await codeOf(machine.reserve({ resource: "GPIO18" }))).toBe("FAILED_PRECONDITION");
+    expect(machine.settings.stops()).toEqual([]);
+    await machine.run(5_000);
+    expect(machine.settings.stops()).toEqual([record]);
   });
 
   it("require separate rights to set and to clear", async () => {

@@ -1,7 +1,6 @@
 import type { EmergencyStop } from "@pi-controller/hardware/schemas";
-import { type CallOrigin, demand, type Requester } from "@pi-controller/procedures";
-import { type Subscriptions, unlessLate } from "@pi-controller/runtime";
-import { fieldError } from "@pi-controller/schema";
+import { type CallOrigin, demand } from "@pi-controller/procedures";
+import { SingleTimer, type Subscriptions, unlessLate } from "@pi-controller/runtime";
 import { stopsCollection } from "../../collections.ts";
 import type { StopRequest } from "../../contract/schemas/safety.ts";
 import { requireOwnStops } from "../../contract/unnamed-stops.ts";
@@ -9,7 +8,7 @@ import { standInFor } from "../../ledger/stop-limit.ts";
 import type { AlarmKind } from "../components.ts";
 import type { LeaseFile } from "../leases/lease-file.ts";
 import type { OwnerParts } from "../parts.ts";
-import type { StopProblems } from "../pin-owner.ts";
+import type { StopOutcome, StopProblems } from "../pin-owner.ts";
 import type { Reservation } from "../reservation.ts";
 import type { StopScope } from "./active-stops.ts";
 
@@ -17,6 +16,8 @@ import type { StopScope } from "./active-stops.ts";
 const BY_POLICY = "policy";
 /** How long the answer to a stop waits for the disk. Less than a mesh-wide stop waits for each node. */
 const SAVED_WITHIN_MS = 1_000;
+/** How long the node that has announced a mesh-wide stop has to publish it. If all nodes did, that would crowd out the confirmations. */
+const PUBLISH_AFTER_MS = 3_000;
 const FORGETTING_FAILED = "Failed to clear the saved values of stopped outputs";
 
 interface Parts extends OwnerParts {
@@ -30,6 +31,7 @@ export class EmergencyStops {
   readonly #alarms = new Set<AlarmKind>();
   /** Stops that have been logged, by id. */
   readonly #logged = new Map<string, EmergencyStop>();
+  readonly #publishing: SingleTimer;
   #isRepairing = false;
   /** The latest attempt to make outputs safe. They must not be driven again until it has finished. */
   #halting: Promise<void> = Promise.resolve();
@@ -37,6 +39,9 @@ export class EmergencyStops {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#publishing = new SingleTimer(parts.clock, () => {
+      parts.stops.storeLatched().catch(parts.onUnfinished);
+    });
   }
 
   /** Resolves when the current stops would survive a power cut, or with false if the lease file cannot be written. */
@@ -63,7 +68,11 @@ export class EmergencyStops {
     };
     subscriptions.add(
       own.collection(stopsCollection).observe(() => this.#onDocuments()),
-      settings.observe(() => this.#onDocuments()),
+      settings.observe(() => {
+        stops.unlatchAgreed();
+        this.#onDocuments();
+      }),
+      () => this.#publishing.cancel(),
       settings.observe(heedAlarms),
       pinLimits.observePolicy(heedAlarms),
     );
@@ -86,31 +95,36 @@ export class EmergencyStops {
   }
 
   /**
-   * @param ofMesh as in `PinOwner.stop`
+   * Sets a stop of this node.
+   *
    * @returns undefined if all outputs are safe and the stop is in its document
-   * @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT
+   * @throws MeshError PERMISSION_DENIED
    */
   async set(
-    request: StopRequest,
-    context: CallOrigin,
-    ofMesh?: EmergencyStop,
+    { reason }: StopRequest,
+    { correlationId, requester }: CallOrigin,
   ): Promise<StopProblems | undefined> {
-    const { requester, correlationId } = context;
-    const { stops, newStopId } = this.#parts;
-    if (ofMesh !== undefined) {
-      demand(requester, { verb: "create", resource: "gpio-stops" });
-      return this.#set(checked(ofMesh, stops.of("mesh"), requester), "mesh", correlationId);
-    }
-    demand(requester, { verb: "create", resource: "gpio-stops", name: this.#parts.node });
+    const { newStopId, node } = this.#parts;
+    demand(requester, { verb: "create", resource: "gpio-stops", name: node });
     const { userName: by } = requester;
-    const { reason } = request;
-    const stop: EmergencyStop = { id: newStopId(), cause: "user", by, reason, since: this.#now() };
-    return this.#set(stop, "node", correlationId);
+    return this.#set({ id: newStopId(), cause: "user", by, reason, since: this.#now() }, correlationId);
+  }
+
+  /** Applies a mesh-wide stop that a member has announced, and notes it in the lease file. That member publishes it. */
+  async obey(stop: EmergencyStop): Promise<StopOutcome> {
+    const { clock, supervision } = this.#parts;
+    if (this.#latch(stop, "mesh")) this.#publishing.ensure(PUBLISH_AFTER_MS);
+    const halted = this.#halt();
+    const remote = supervision.awaitRemoteOutputs();
+    this.#log();
+    await this.#halting;
+    const isSaved = await unlessLate(clock, SAVED_WITHIN_MS, this.#noted, async () => false);
+    return { unsafe: [...(await halted), ...(await remote)], isSaved };
   }
 
   /** Sets a stop of this node that no user has requested in this run. A failure to store it is retried. */
   adopt(stop: EmergencyStop): void {
-    this.#set(stop, "node", undefined).catch((error: unknown) =>
+    this.#set(stop, undefined).catch((error: unknown) =>
       this.#parts.onError(error, "Failed to set an emergency stop"),
     );
   }
@@ -148,21 +162,25 @@ export class EmergencyStops {
     if (wanted !== "stop" || stops.of("node").some(({ cause }) => cause === kind)) return;
     // One id per cause, so that a flapping alarm adds no further stops.
     const stop = { id: `policy-${kind}`, cause: kind, by: BY_POLICY, reason: "", since: this.#now() };
-    this.#set(stop, "node", undefined).catch((error: unknown) =>
+    this.#set(stop, undefined).catch((error: unknown) =>
       onError(error, "Failed to set an emergency stop that an alarm triggered"),
     );
   }
 
-  /** Emits the event for a new stop once outputs are safe. */
-  async #set(
-    stop: EmergencyStop,
-    scope: StopScope,
-    correlationId: string | undefined,
-  ): Promise<StopProblems | undefined> {
-    const { stops, events, supervision } = this.#parts;
+  /** @returns false if the stop is active already, or another one stands for it */
+  #latch(stop: EmergencyStop, scope: StopScope): boolean {
+    const { stops } = this.#parts;
     const present = stops.of(scope);
-    const isOneMore = standInFor(stop, present) === undefined && !present.some(({ id }) => id === stop.id);
-    if (isOneMore) stops.latch(stop, scope);
+    if (standInFor(stop, present) !== undefined || present.some(({ id }) => id === stop.id)) return false;
+    stops.latch(stop, scope);
+    return true;
+  }
+
+  /** Emits the event for a new stop of this node once outputs are safe. */
+  async #set(stop: EmergencyStop, correlationId: string | undefined): Promise<StopProblems | undefined> {
+    const { stops, events, supervision } = this.#parts;
+    const scope = "node";
+    const isOneMore = this.#latch(stop, scope);
     const halted = this.#halt();
     const remote = supervision.awaitRemoteOutputs();
     this.#log();
@@ -237,7 +255,10 @@ export class EmergencyStops {
     const standing = new Map(stops.all().map((stop) => [stop.id, stop]));
     const isChanged =
       standing.size !== this.#logged.size || [...standing.keys()].some((id) => !this.#logged.has(id));
-    if (isChanged) this.#noted = this.#note();
+    if (isChanged) {
+      this.#noted = this.#note();
+      void this.#halting.then(this.#parts.onStopsChanged);
+    }
     for (const [id, stop] of standing) {
       if (this.#logged.has(id)) continue;
       this.#logged.set(id, stop);
@@ -290,15 +311,4 @@ export class EmergencyStops {
   #now(): string {
     return new Date(this.#parts.clock.now()).toISOString();
   }
-}
-
-/** Validates a mesh-wide stop from another peer, so that nobody can set one in another user's name. */
-function checked(
-  stop: EmergencyStop,
-  known: readonly EmergencyStop[],
-  { userName }: Requester,
-): EmergencyStop {
-  const isKnown = known.some(({ id }) => id === stop.id);
-  if (isKnown || (stop.by === userName && stop.cause === "user")) return stop;
-  throw fieldError("Invalid stop: ofMesh.by", "ofMesh.by", `must be a stop by ${userName}`);
 }

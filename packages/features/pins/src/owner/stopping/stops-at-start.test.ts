@@ -37,7 +37,10 @@ describe("at startup, the owner", () => {
     return () => machine.service.onAlarm(kind, true);
   };
   const ask = (ofMesh?: EmergencyStop) => () => {
-    machine.owner.stop({ reason: "" }, originOf(), ofMesh).catch(() => undefined);
+    const stopping = ofMesh
+      ? machine.service.obeyStop(ofMesh)
+      : machine.owner.stop({ reason: "" }, originOf());
+    stopping.catch(() => undefined);
   };
 
   let version = Date.parse("2030-01-01");
@@ -90,16 +93,6 @@ describe("at startup, the owner", () => {
       expect(await stopped()).toEqual(["low", "FAILED_PRECONDITION"]);
     },
   );
-
-  it("does not report a repeated stop as published before the first one is", async () => {
-    const stop = stopOfAll();
-    machine.disk.stall(60_000);
-    ask(stop)();
-    const repeated = machine.owner.stop({ reason: "" }, originOf(), stop);
-    expect(await machine.outcome(repeated)).toBeUndefined();
-    await machine.run(60_000);
-    expect(await machine.outcome(repeated)).toMatchObject({ value: { problems: { isPublished: false } } });
-  });
 
   it("keeps a stop that was set on a full disk during an interrupted wait for the mesh", async () => {
     // The lease file has to reach the card first, because a full disk cannot create it again.

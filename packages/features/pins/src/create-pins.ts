@@ -13,12 +13,11 @@ import {
   type PinHardware,
 } from "@pi-controller/hardware";
 import { type Implementation, within } from "@pi-controller/procedures";
-import { type Service, Subscriptions, type UnsyncedPage } from "@pi-controller/runtime";
+import type { Service, UnsyncedPage } from "@pi-controller/runtime";
 import type { Board, NodeId } from "@pi-controller/schema";
 import { type PinBackups, pinBackups, settingsPart } from "./backup/pin-backups.ts";
 import { reservationsCollection, reservationsIn, stopsCollection } from "./collections.ts";
 import { PinLimits } from "./limits/pin-limits.ts";
-import { Announcements, type AnnouncementsComponents } from "./mesh/announcements.ts";
 import { channelProcedure } from "./mesh/channel-requests.ts";
 import { gpioUseCases } from "./mesh/gpio-use-cases.ts";
 import { KnownStops, type KnownStopsComponents } from "./mesh/known-stops.ts";
@@ -26,6 +25,7 @@ import { ownerProcedures, pinStatesProcedure } from "./mesh/owner-procedures.ts"
 import type { GpioUseCaseComponents } from "./mesh/ports.ts";
 import type { ReservationNames } from "./mesh/reservation-names.ts";
 import { type StopCheck, stopCheck } from "./mesh/stop-check.ts";
+import { StopConfirmations, type StopConfirmationsComponents } from "./mesh/stop-confirmations.ts";
 import { collectPinMetrics, pinMetrics } from "./metrics.ts";
 import type { AlarmKind, MachineTime, PinOwnerComponents } from "./owner/components.ts";
 import { createPinOwner } from "./owner/create-pin-owner.ts";
@@ -59,7 +59,7 @@ export interface PinsComponents
   /** Gives the present name of a device, whose reservations have its id. */
   readonly nameOfDevice?: ((id: string) => string) | undefined;
   readonly machine: PinMachine;
-  readonly network: AnnouncementsComponents["network"] & MeshCatchUpComponents["network"];
+  readonly network: StopConfirmationsComponents["network"] & MeshCatchUpComponents["network"];
   /** See `MeshContext.isCardChanged`. */
   readonly isCardChanged: boolean;
   readonly board: () => Promise<Board>;
@@ -146,11 +146,13 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     },
   });
   const shared = { ...components, settings, ...stopsOf(() => service) };
-  const announcements = new Announcements({
+  const known = new KnownStops(shared);
+  const confirmations = new StopConfirmations({
     ...shared,
-    obey: async (stop) => (await pins.ownerToStop()).obeyStop(stop),
+    activeStops: () => known.ofMesh(),
+    obeyStop: (stop) => pins.obeyStop(stop),
   });
-  const useCases = gpioUseCases({ ...shared, announcements, feed: pins.changes });
+  const useCases = gpioUseCases({ ...shared, confirmations, feed: pins.changes });
   const backups = pinBackups({ ...components, pinLimits, settings, useCases });
   return {
     ...backups,
@@ -179,7 +181,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     procedures: [
       ...ownerProcedures(
         () => pins.owner(),
-        async () => (await pins.ownerToStop()).owner,
+        () => pins.ownerToStop(),
         useCases.turnsOff,
       ),
       pinStatesProcedure({ clock, feed: pins.changes, owner: () => pins.owner() }),
@@ -187,8 +189,8 @@ export function createPins(components: PinsComponents, options: { readonly bootE
       ...pinProcedures(useCases),
       ...(limits.procedures ?? []),
     ],
-    storageServices: [onDisk(stored, settings, announcements), ...(limits.storageServices ?? [])],
-    safetyServices: [pins],
+    storageServices: [onDisk(stored, settings), ...(limits.storageServices ?? [])],
+    safetyServices: [pins, confirmations],
     suspend: (reason) => pins.suspend(reason),
     countReserved: () => reservationsIn(own, self).filter(({ state }) => state === "granted").length,
     pause: (reason) => pins.pause(reason),
@@ -202,19 +204,14 @@ export function createPins(components: PinsComponents, options: { readonly bootE
   };
 }
 
-function onDisk(stored: StoredAtStart, settings: AgreedSettings, announcements: Announcements): Service {
-  const subscriptions = new Subscriptions();
+function onDisk(stored: StoredAtStart, settings: AgreedSettings): Service {
   return {
     name: "pins on disk",
     async start() {
       stored.read();
       await settings.start();
-      announcements.serve(subscriptions);
     },
-    stop() {
-      subscriptions.end();
-      return settings.stop();
-    },
+    stop: () => settings.stop(),
   };
 }
 

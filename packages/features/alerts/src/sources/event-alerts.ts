@@ -42,7 +42,7 @@ function emergencyStop({ field, node, period }: Facts): Description {
   const isMesh = field("scope") === "mesh";
   const isByUser = field("cause") === "user";
   const cause = isByUser ? field("by") : field("cause");
-  // Every node reports a stop of the whole mesh.
+  // A page can send one stop of the whole mesh through several nodes, and each reports it.
   const ofUser = isMesh ? [field("stop")] : undefined;
   return {
     topic: "stops",

@@ -83,11 +83,11 @@ it("a stop is repeated for a node whose confirmation was lost, which then leaves
   await mesh.run(5_000);
   expect(listAt(0).unconfirmed).toEqual([nodeIdOf(2)]);
   losing.mockRestore();
-  await mesh.run(5_000);
+  await mesh.run(10_000);
   expect(listAt(0).unconfirmed).toEqual([]);
 });
 
-it("no node calls another unconfirmed that has confirmed a stop, and then died before it could store it", async () => {
+it("a node that confirms a stop and then dies stays confirmed on every node", async () => {
   await startChain(3);
   stallDisks();
   await stopAll();
@@ -96,7 +96,7 @@ it("no node calls another unconfirmed that has confirmed a stop, and then died b
   expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[], []]);
 });
 
-it("every node lists a node as unconfirmed until that has come back and recorded the stop", async () => {
+it("every node lists a node as unconfirmed until that has come back and confirmed the stop", async () => {
   await startChain(3);
   mesh.kill(2);
   await stopAll();
@@ -104,7 +104,69 @@ it("every node lists a node as unconfirmed until that has come back and recorded
   expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[nodeIdOf(2)], [nodeIdOf(2)]]);
   await mesh.begin(2);
   await mesh.connectAll();
+  await mesh.run(10_000);
   expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[], []]);
+});
+
+it("a node that comes back is told of a stop that no disk has stored", async () => {
+  await startChain(2);
+  mesh.diskOf(0).isBroken = true;
+  mesh.kill(1);
+  await stopAll();
+  await mesh.run(300_000);
+  await mesh.begin(1);
+  await mesh.connectAll();
+  expect(listAt(1).mesh).toMatchObject([{ reason: "smoke" }]);
+});
+
+it("a node that restarts during a stop learns again which nodes have confirmed it", async () => {
+  await startChain(3);
+  await stopAll();
+  await mesh.run(10_000);
+  await mesh.end(2);
+  await mesh.begin(2);
+  await mesh.connectAll();
+  await mesh.run(10_000);
+  expect(listAt(2)).toMatchObject({ mesh: [{ reason: "smoke" }], unconfirmed: [] });
+});
+
+it("a node stays unconfirmed in every list while one of its outputs is not safe", async () => {
+  await startChain(2);
+  const obey = vi
+    .spyOn(mesh.peer(1).parts.pins, "obeyStop")
+    .mockResolvedValue({ unsafe: ["GPIO4"], isSaved: true });
+  expect(await stopAll()).toMatchObject({ unsafe: [nodeIdOf(1)], unconfirmed: [] });
+  await mesh.run(10_000);
+  expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[nodeIdOf(1)], [nodeIdOf(1)]]);
+  obey.mockRestore();
+  await mesh.run(10_000);
+  expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[], []]);
+});
+
+it.each([
+  ["that all nodes have confirmed", false],
+  ["that a running node never confirms", true],
+])("a stop %s causes no messages after two minutes", async (_, isLost) => {
+  await startChain(3);
+  if (isLost) intercept(2, confirmMethod.name, lose);
+  await stopAll();
+  await mesh.run(120_000);
+  const announced = vi.fn(async (payload: Uint8Array) => payload);
+  intercept(1, announceMethod.name, announced);
+  await mesh.run(120_000);
+  expect(announced).not.toHaveBeenCalled();
+});
+
+it("a stop that reuses the key of a cleared one is confirmed, although the clock has not advanced", async () => {
+  await startChain(2);
+  const context = contextOf("ada", { idempotencyKey: "every-time" });
+  const stop = () => mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, context));
+  const { clock } = mesh.peer(0).parts;
+  vi.spyOn(clock, "now").mockReturnValue(clock.now());
+  await stop();
+  await mesh.finish(mesh.peer(0).gpio.clear(null, contextOf()));
+  stallDisks();
+  expect((await stop()).unconfirmed).toEqual([]);
 });
 
 it("a stop that has been cleared is no longer repeated", async () => {
@@ -158,7 +220,7 @@ it("a node in between cannot confirm a stop in another node's name", async () =>
       text,
       witness: { ...witness, node: nodeIdOf(2) },
     }));
-    return encodeJson({ id, confirmations: [...forged, ...confirmations] });
+    return encodeJson({ id, confirmations: [...confirmations, ...forged] });
   });
   expect((await stopAll()).unconfirmed).toEqual([nodeIdOf(2)]);
 });

@@ -1,6 +1,6 @@
 // Floods the mesh with an emergency stop or its clearing, and brings each node's confirmation back along the same path.
 import { hash, randomUUID } from "node:crypto";
-import { type EmergencyStop, emergencyStopSchema } from "@pi-controller/hardware/schemas";
+import { emergencyStopSchema } from "@pi-controller/hardware/schemas";
 import { askPeer, type Network, peerMethod, type SelfReportSigner, serveMethod } from "@pi-controller/mesh";
 import type { MeshNodes } from "@pi-controller/procedures";
 import {
@@ -24,27 +24,33 @@ import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import { settingSchema, witnessSchema } from "../settings/setting.ts";
 import { isWitnessed, witnessOf } from "../settings/witness.ts";
 
-/** The wait for confirmations ends after this long without one. A node takes up to 1.2 s for its disk and its plugs. */
+/** The wait for confirmations ends after this long without one. A node takes up to 1.2 s for its disk and plugs, and longer if a bus hangs. */
 export const SILENCE_MS = 2_000;
 const REQUEST = { timeoutMs: 10_000 };
 const MAX_NODES = 1_024;
+/** Keeps a confirmation within its limit. */
+const MAX_UNSAFE = 12;
 /** More than can be in flight, because a node that forgot an announcement would pass it on again. */
 const MAX_REMEMBERED = 4_096;
-const MAX_STOPS = 64;
 
-const newsSchema = z.union([
-  z.object({
-    stop: emergencyStopSchema,
-    /** In a repeat: the nodes that have confirmed the stop. They only pass it on. */
-    confirmed: z.array(nodeIdSchema).max(MAX_NODES).optional(),
-  }),
+export const ALL_SAFE: StopOutcome = { unsafe: [], isSaved: true };
+
+const stopMessageSchema = z.object({
+  stop: emergencyStopSchema,
+  /** Only in a repeat: the nodes that are known to be safe. They just pass it on. */
+  safe: z.array(nodeIdSchema).max(MAX_NODES).optional(),
+});
+export type StopMessage = z.infer<typeof stopMessageSchema>;
+
+const messageSchema = stopMessageSchema.or(
   z.object({ settings: z.array(settingSchema).max(1_024).readonly(), isPublished: z.boolean() }),
-]);
-type News = z.infer<typeof newsSchema>;
+);
+type Message = z.infer<typeof messageSchema>;
 
 /** JSON and a member's signature. It stays text, so that a node passes on the fields that it does not know. */
 const signedSchema = z.object({ text: z.string(), witness: witnessSchema });
 type Signed = z.infer<typeof signedSchema>;
+const confirmationsSchema = z.array(signedSchema.extend({ text: z.string().max(1_024) })).max(MAX_NODES);
 
 const LIMITS = { maxRequestBytes: 1_024 * 1_024 };
 export const announceMethod = peerMethod({
@@ -55,42 +61,44 @@ export const announceMethod = peerMethod({
 });
 export const confirmMethod = peerMethod({
   name: "pin-stops.confirm",
-  input: z.object({ id: sha256Schema, confirmations: z.array(signedSchema).min(1).max(MAX_NODES) }),
+  input: z.object({ id: sha256Schema, confirmations: confirmationsSchema }),
   output: z.null(),
   ...LIMITS,
 });
 
-type ReturnPath = (confirmations: readonly Signed[]) => void;
+/** An announcement that this node has made or passed on. */
+interface Flood {
+  /** The nodes whose confirmations have come through here. */
+  readonly confirmed: Set<NodeId>;
+  readonly onConfirmation: (confirmation: Signed) => void;
+}
 
 export interface AnnouncementsComponents {
   readonly network: Pick<Network, "handle" | "request" | "self" | "status">;
   readonly nodes: Pick<MeshNodes, "all" | "observe">;
   readonly signer: SelfReportSigner;
   readonly isMember: (node: NodeId) => boolean;
-  readonly settings: Pick<AgreedSettings, "hasCleared" | "takeCleared">;
-  /** See `EmergencyStops.obey`. */
-  readonly obey: (stop: EmergencyStop) => Promise<StopOutcome>;
+  readonly settings: Pick<AgreedSettings, "takeCleared">;
+  /** Applies a stop on this node. @returns undefined if there is nothing to confirm */
+  readonly obey: (message: StopMessage) => Promise<StopOutcome | undefined>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-export interface Wait {
-  /** Gets each node's confirmation, also after the wait has ended. */
-  readonly confirmed: Map<NodeId, StopOutcome>;
+interface AnnounceOptions {
   readonly isAwaited: (node: NodeId) => boolean;
   readonly timeoutMs: number;
+  /** Called once for each node, also after the wait has ended. */
+  readonly onOutcome?: (node: NodeId, outcome: StopOutcome) => void;
 }
 
 /**
- * Each node sends an announcement over all the connections that it has, so nobody dials, and a broken link delays nothing. It sends
- * confirmations to the node that told it first. Both are signed, so the nodes in between can drop them, but not forge them.
+ * Each node sends an announcement over all the connections that it has, so it needs no handshake, and a broken link delays nothing.
+ * It sends confirmations to the node that told it first. Both are signed, so the nodes in between can drop them, but not forge them.
  */
 export class Announcements {
   readonly #components: AnnouncementsComponents;
-  /** By the id of each announcement that this node has passed on. */
-  readonly #returnPaths = new RecentMap<string, ReturnPath>(MAX_REMEMBERED);
-  /** By a stop's id, the nodes that have confirmed its latest announcement, here or to the node that was asked. */
-  readonly #confirmed = new RecentMap<string, { has(node: NodeId): boolean }>(MAX_STOPS);
+  readonly #floods = new RecentMap<string, Flood>(MAX_REMEMBERED);
 
   constructor(components: AnnouncementsComponents) {
     this.#components = components;
@@ -104,36 +112,29 @@ export class Announcements {
         return null;
       }),
       serveMethod(network, confirmMethod, ({ confirmations, id }) => {
-        this.#returnPaths.get(id)?.(confirmations);
+        for (const confirmation of confirmations) this.#takeConfirmation(id, confirmation);
         return null;
       }),
     );
   }
 
-  hasConfirmed(node: NodeId, { id }: EmergencyStop): boolean {
-    return this.#confirmed.get(id)?.has(node) === true;
-  }
-
-  /** Applies news here and on all other nodes. Resolves when the awaited nodes have confirmed it, or confirmations have ceased. */
-  async announce(news: News, { confirmed, isAwaited, timeoutMs }: Wait): Promise<void> {
+  /** Applies a message here and on all other nodes. Resolves when the awaited nodes have confirmed it, or confirmations have ceased. */
+  async announce(message: Message, { isAwaited, onOutcome, timeoutMs }: AnnounceOptions): Promise<void> {
     const { clock, network, nodes, signer } = this.#components;
-    const text = JSON.stringify({ ...news, nonce: randomUUID() });
+    const text = JSON.stringify({ ...message, nonce: randomUUID() });
     const id = idOf(text);
     const endMs = clock.monotonic() + timeoutMs;
     let heardMs = clock.monotonic();
     let wake = (): void => {};
-    if ("stop" in news) this.#confirmed.set(news.stop.id, confirmed);
-    this.#returnPaths.set(id, (confirmations) => {
-      for (const confirmation of confirmations) {
-        const { node } = confirmation.witness;
-        const outcome = confirmed.has(node) ? undefined : this.#outcomeIn(confirmation, id);
-        if (outcome === undefined) continue;
-        confirmed.set(node, outcome);
-        heardMs = clock.monotonic();
-      }
+    const confirmed = new Set<NodeId>();
+    const onConfirmation = (confirmation: Signed): void => {
+      const outcome = stopOutcomeSchema.safeParse(parseJson(confirmation.text)).data;
+      if (outcome !== undefined) onOutcome?.(confirmation.witness.node, outcome);
+      heardMs = clock.monotonic();
       wake();
-    });
-    void this.#applyAndConfirm(id, news, network.self);
+    };
+    this.#floods.set(id, { confirmed, onConfirmation });
+    void this.#applyAndConfirm(id, message);
     this.#passOn({ text, witness: witnessOf(signer, network.self, id) });
     while (nodes.all().some((node) => !confirmed.has(node) && isAwaited(node))) {
       const leftMs = Math.min(heardMs + SILENCE_MS, endMs) - clock.monotonic();
@@ -145,13 +146,11 @@ export class Announcements {
   /** @throws MeshError PERMISSION_DENIED, INVALID_ARGUMENT */
   #receive(announcement: Signed, from: NodeId): void {
     const id = idOf(announcement.text);
-    if (this.#returnPaths.has(id)) return;
-    if (!isWitnessed(this.#components, announcement, id))
-      throw new MeshError("PERMISSION_DENIED", "No member has signed the announcement");
-    const news = parseInput(newsSchema, parseJson(announcement.text), "announcement");
-    if ("stop" in news) this.#confirmed.set(news.stop.id, new Set(news.confirmed));
-    this.#returnPaths.set(id, this.#returnPathTo(from, id));
-    void this.#applyAndConfirm(id, news, announcement.witness.node);
+    if (this.#floods.has(id)) return;
+    this.#requireSignature(announcement, id);
+    const message = parseInput(messageSchema, parseJson(announcement.text), "announcement");
+    this.#floods.set(id, { confirmed: new Set(), onConfirmation: this.#forwarderTo(from, id) });
+    void this.#applyAndConfirm(id, message);
     this.#passOn(announcement, from);
   }
 
@@ -165,54 +164,51 @@ export class Announcements {
   }
 
   /** Never rejects. */
-  async #applyAndConfirm(id: string, news: News, origin: NodeId): Promise<void> {
-    const { logger, network, signer } = this.#components;
+  async #applyAndConfirm(id: string, message: Message): Promise<void> {
+    const { logger, network, obey, settings, signer } = this.#components;
     try {
-      const outcome = await this.#apply(news, origin);
+      const outcome = await ("stop" in message
+        ? obey(message)
+        : settings.takeCleared(message).then(() => ALL_SAFE));
       if (outcome === undefined) return;
-      const text = JSON.stringify(outcome);
-      const witness = witnessOf(signer, network.self, digestOfConfirmation(id, text));
-      this.#returnPaths.get(id)?.([{ text, witness }]);
+      const text = JSON.stringify({ ...outcome, unsafe: outcome.unsafe.slice(0, MAX_UNSAFE) });
+      this.#takeConfirmation(id, {
+        text,
+        witness: witnessOf(signer, network.self, digestOfConfirmation(id, text)),
+      });
     } catch (error) {
-      logger.warn({ error, origin }, "Could not apply an emergency stop or its clearing");
+      logger.warn({ error }, "Could not apply an emergency stop or its clearing");
     }
   }
 
-  /** @returns undefined if there is nothing to confirm */
-  async #apply(news: News, origin: NodeId): Promise<StopOutcome | undefined> {
-    const { network, obey, settings } = this.#components;
-    if (!("stop" in news)) {
-      await settings.takeCleared(news);
-      return { unsafe: [], isSaved: news.isPublished };
-    }
-    if (news.confirmed?.includes(network.self) === true) return undefined;
-    // A node that has hung may read a stop after its clearing.
-    return origin !== network.self && settings.hasCleared(news.stop) ? undefined : obey(news.stop);
+  /** @throws MeshError PERMISSION_DENIED for a forgery, which no honest node passes on */
+  #takeConfirmation(id: string, confirmation: Signed): void {
+    const flood = this.#floods.get(id);
+    const { node } = confirmation.witness;
+    if (flood === undefined || flood.confirmed.has(node) || !this.#components.isMember(node)) return;
+    this.#requireSignature(confirmation, digestOfConfirmation(id, confirmation.text));
+    flood.confirmed.add(node);
+    flood.onConfirmation(confirmation);
   }
 
   /** The confirmations that arrive during one request share the next. */
-  #returnPathTo(node: NodeId, id: string): ReturnPath {
+  #forwarderTo(node: NodeId, id: string): Flood["onConfirmation"] {
     const { logger, network } = this.#components;
-    let waiting: Signed[] = [];
-    let sending = Promise.resolve();
-    const sendWaiting = async (): Promise<void> => {
-      const confirmations = waiting;
-      waiting = [];
-      await askPeer(network, node, confirmMethod, { id, confirmations }, REQUEST).catch((error: unknown) =>
-        logger.debug({ error, node }, "Could not pass on the confirmations of an emergency stop"),
+    const waiting: Signed[] = [];
+    let sending: Promise<unknown> = Promise.resolve();
+    const sendWaiting = () =>
+      askPeer(network, node, confirmMethod, { id, confirmations: waiting.splice(0) }, REQUEST).catch(
+        (error: unknown) =>
+          logger.debug({ error, node }, "Could not pass on the confirmations of an emergency stop"),
       );
-    };
-    return (confirmations) => {
-      if (waiting.length === 0) sending = sending.then(sendWaiting);
-      waiting = [...waiting, ...confirmations].slice(0, MAX_NODES);
+    return (confirmation) => {
+      if (waiting.push(confirmation) === 1) sending = sending.then(sendWaiting);
     };
   }
 
-  /** @returns undefined unless a member has signed it for this announcement */
-  #outcomeIn(confirmation: Signed, id: string): StopOutcome | undefined {
-    if (!isWitnessed(this.#components, confirmation, digestOfConfirmation(id, confirmation.text)))
-      return undefined;
-    return stopOutcomeSchema.safeParse(parseJson(confirmation.text)).data;
+  #requireSignature(signed: Signed, digest: string): void {
+    if (!isWitnessed(this.#components, signed, digest))
+      throw new MeshError("PERMISSION_DENIED", "The message lacks the signature of a member");
   }
 }
 

@@ -138,7 +138,7 @@ describe("deferred values", () => {
       feed,
       documents,
       settings,
-      announcements: { announce: async () => {}, hasConfirmed: () => false },
+      confirmations: {} as never,
       nodes,
       events: { emit() {} },
       now: () => Date.parse("2026-01-01T00:01:00.000Z"),

@@ -8,7 +8,7 @@ import type { GpioEvents } from "../owner/components.ts";
 import type { ChangeFeed } from "../owner/reporting/change-ring.ts";
 import type { StandingStop } from "../owner/stopping/active-stops.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
-import type { Announcements } from "./announcements.ts";
+import type { StopConfirmations } from "./stop-confirmations.ts";
 
 /** The dependencies of the use cases. Each picks those that it needs. */
 export interface GpioUseCaseComponents {
@@ -20,7 +20,7 @@ export interface GpioUseCaseComponents {
   readonly documents: Pick<Documents, "mesh" | "node">;
   /** The mesh-wide stops. */
   readonly settings: AgreedSettings;
-  readonly announcements: Pick<Announcements, "announce" | "hasConfirmed">;
+  readonly confirmations: Pick<StopConfirmations, "announce" | "announceCleared" | "unconfirmed">;
   /** This node's active stops that are in no document yet. */
   readonly unpublishedStops?: () => readonly StandingStop[];
   /** This node's own active stops; undefined until the owner of its pins exists. */

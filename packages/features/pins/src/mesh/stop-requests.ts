@@ -1,34 +1,29 @@
 import { hash, randomUUID } from "node:crypto";
 import { DEVICE_HOLDER, type EmergencyStop, type ReservationRecord } from "@pi-controller/hardware/schemas";
-import { type CallContext, demand, isGone } from "@pi-controller/procedures";
+import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorCode, unlessLate } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { reservationsIn } from "../collections.ts";
 import type { StopList, StopRequest, UnprotectedDevice } from "../contract/schemas/safety.ts";
 import { requireOwnStops } from "../contract/unnamed-stops.ts";
 import { standInFor } from "../ledger/stop-limit.ts";
-import type { StopOutcome } from "../owner/pin-owner.ts";
-import { holds, settingsCollection, stopKey } from "../settings/setting.ts";
 import type { GpioUseCases } from "../use-cases.ts";
-import { SILENCE_MS, type Wait } from "./announcements.ts";
+import { SILENCE_MS } from "./announcements.ts";
 import { KnownStops, type KnownStopsComponents } from "./known-stops.ts";
 import { pinOwner } from "./owner-procedures.ts";
 import type { GpioUseCaseComponents } from "./ports.ts";
 import { withOutcome } from "./stop-outcome.ts";
 
 type Components = KnownStopsComponents &
-  Pick<GpioUseCaseComponents, "announcements" | "clock" | "events" | "nodes" | "now">;
+  Pick<GpioUseCaseComponents, "clock" | "confirmations" | "events" | "nodes" | "now">;
 
 /** The share of a request's timeout in which nodes can confirm, so that the caller learns which have not. */
 const CONFIRMED_FRACTION = 0.75;
-/** Enough for a link to be found dead, and for a node to connect again. */
-const MAX_REPEATS = 10;
 
 /** Emergency stop requests. A node's stop goes to that node; a mesh-wide one is announced to all, and put into the mesh document. */
 export function stopRequests(components: Components): Pick<GpioUseCases, "stops" | "stop" | "clear"> {
-  const { announcements, clock, events, logger, nodes, now, procedures, settings } = components;
+  const { clock, confirmations, events, logger, nodes, now, procedures, settings } = components;
   const known = new KnownStops(components);
-  const isAwaited = (node: NodeId) => !isGone(nodes, node);
 
   /** The announcement and the document do not depend on each other, so the failure of one still lets the other arrive. */
   async function stopAll(request: StopRequest, context: CallContext): Promise<StopList> {
@@ -38,9 +33,8 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     // An active stop with the same id is set again, because it may just have been cleared elsewhere.
     const isKnown = standing.some(({ id }) => id === asked.id);
     const stop = isKnown ? asked : (standInFor(asked, standing) ?? asked);
-    const confirmed = new Map<NodeId, StopOutcome>();
     const timeoutMs = context.timeoutMs * CONFIRMED_FRACTION;
-    const announcing = announcements.announce({ stop }, { confirmed, isAwaited, timeoutMs });
+    const announcing = confirmations.announce({ stop }, timeoutMs);
     // If this fails, each node that has the stop publishes it, and retries until its disk accepts it.
     const publishing = settings
       .putStop(stop, context)
@@ -49,26 +43,26 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     if (!isKnown && stop === asked)
       events.emit("gpio.stop.set", { scope: "mesh", cause, by, reason, stop: id }, context.correlationId);
     await unlessLate(clock, Math.min(SILENCE_MS, timeoutMs) / 2, publishing, async () => undefined);
-    await announcing;
+    const outcomes = await announcing;
     const responses = nodes.all().map((node) => ({
       node,
       nodeName: nodes.nameOf(node),
-      isConfirmed: confirmed.has(node),
-      problems: confirmed.get(node),
+      isConfirmed: outcomes.has(node),
+      problems: outcomes.get(node),
     }));
     const answer = withOutcome(list(context), responses);
     if (answer.unconfirmed.length > 0)
       logger.warn({ nodes: answer.unconfirmed }, "Not all nodes have confirmed the mesh-wide emergency stop");
-    void repeat(components, known, stop, { confirmed, isAwaited, timeoutMs: Infinity });
     return answer;
   }
 
   function recordOf({ reason }: StopRequest, { requester, idempotencyKey }: CallContext): EmergencyStop {
-    const since = new Date(now()).toISOString();
     const { userName } = requester;
     // A repeated request, perhaps to another peer, sets no second stop.
     const id =
       idempotencyKey === undefined ? randomUUID() : hash("sha256", `${userName}\0${idempotencyKey}`, "hex");
+    // Nodes ignore a stop that is no later than a cleared one with its id, and this clock may be behind.
+    const since = new Date(Math.max(now(), settings.sinceOfCleared(id) + 1)).toISOString();
     return { id, cause: "user", by: userName, reason, since };
   }
 
@@ -92,7 +86,7 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     stops(context) {
       demand(context.requester, { verb: "list", resource: "gpio-stops" });
       known.refresh(context);
-      return { ...list(context), unconfirmed: unconfirmedNodes(components, known.ofMesh()) };
+      return { ...list(context), unconfirmed: confirmations.unconfirmed() };
     },
 
     async stop(node, request, context) {
@@ -122,43 +116,12 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
 }
 
 /**
- * Tells all nodes which have confirmed a stop, and asks the others again. One may have had no connection, or the node that was to
- * pass on its confirmation may have died.
- */
-async function repeat(
-  { announcements, nodes }: Components,
-  known: KnownStops,
-  stop: EmergencyStop,
-  wait: Wait,
-): Promise<void> {
-  const { confirmed, isAwaited } = wait;
-  for (let count = 0; count < MAX_REPEATS && known.ofMesh().some(({ id }) => id === stop.id); count++) {
-    const isLast = nodes.all().every((node) => confirmed.has(node) || !isAwaited(node));
-    await announcements.announce({ stop, confirmed: [...confirmed.keys()] }, wait);
-    if (isLast) return;
-  }
-}
-
-/** Each node also records a stop in its own document. That counts for a node that was away, and after this node's restart. */
-function unconfirmedNodes(
-  { announcements, documents, network, nodes }: Components,
-  stops: readonly EmergencyStop[],
-): NodeId[] {
-  const hasStopped = (node: NodeId, stop: EmergencyStop) =>
-    announcements.hasConfirmed(node, stop) ||
-    holds(documents.node(node).collection(settingsCollection).get(stopKey(stop.id)), stop);
-  return nodes
-    .all()
-    .filter((node) => node !== network.self && !stops.every((stop) => hasStopped(node, stop)));
-}
-
-/**
  * @param stops.unpublished those of them that are active on this node, but not in its mesh document
  * @returns how many stops were cleared
  * @throws as `AgreedSettings.clearStops`
  */
 async function clearMeshStops(
-  { announcements, network, nodes, procedures, settings }: Components,
+  { confirmations, network, nodes, procedures, settings }: Components,
   { ids, unpublished }: { readonly ids: readonly string[]; readonly unpublished: readonly EmergencyStop[] },
   context: CallContext,
 ): Promise<number> {
@@ -176,13 +139,8 @@ async function clearMeshStops(
   const cleared = await settings.clearStops(context, [...named, ...refused]);
   const own = unpublished.map(({ id }) => id);
   if (own.length > 0) await procedures.call(pinOwner.clear, { node: network.self, ids: own }, context);
-  // A full disk keeps the clearing out of the document, or keeps a node from receiving that.
   if (cleared.settings.length > 0)
-    await announcements.announce(cleared, {
-      confirmed: new Map(),
-      isAwaited: (node) => nodes.stateOf(node) === "alive",
-      timeoutMs: context.timeoutMs * CONFIRMED_FRACTION,
-    });
+    await confirmations.announceCleared(cleared, context.timeoutMs * CONFIRMED_FRACTION);
   return cleared.settings.length;
 }
 

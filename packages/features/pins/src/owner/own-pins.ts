@@ -133,9 +133,15 @@ export class OwnPins implements Service {
   }
 
   /** As `owner`, but does not wait for outputs to be restored: a stop has to come before that. */
-  async ownerToStop(): Promise<Pick<OwnerService, "obeyStop" | "owner">> {
+  async ownerToStop(): Promise<Pick<PinOwner, "stop">> {
     if (this.#suspension !== undefined) throw this.#suspension;
-    return (await this.#takingStops()).service;
+    return (await this.#takingStops()).service.owner;
+  }
+
+  /** See `OwnerService.obeyStop`. Once the owner runs, the drivers are called before this returns. @throws as `owner` */
+  async obeyStop(...stop: Parameters<OwnerService["obeyStop"]>): ReturnType<OwnerService["obeyStop"]> {
+    if (this.#suspension !== undefined) throw this.#suspension;
+    return (this.#opened ?? (await this.#takingStops())).service.obeyStop(...stop);
   }
 
   /** Resolves as soon as the drivers run, which can be long before the owner is ready. @throws as `owner` */

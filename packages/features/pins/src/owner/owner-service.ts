@@ -219,7 +219,7 @@ export class OwnerService implements Service {
   }
 
   /** See `EmergencyStops.obey`. */
-  obeyStop(stop: EmergencyStop): Promise<StopOutcome> {
+  obeyStop(stop: EmergencyStop): Promise<StopOutcome | undefined> {
     return this.#emergency.obey(stop);
   }
 

@@ -39,6 +39,18 @@ describe("mesh-wide settings", () => {
     await mesh.until(() => settingsAt(1).stops().length === 0);
   });
 
+  it("reach a new node, although the only node that had signed the stop has left", async () => {
+    const signIntent = () => Promise.reject(new MeshError("PERMISSION_DENIED", "A stop pass cannot sign"));
+    await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, contextOf("ada", { signIntent })));
+    await mesh.run(1_000);
+    mesh.remove(0);
+    await mesh.end(1);
+    await mesh.begin(1);
+    await mesh.begin(3);
+    await mesh.connectAll();
+    expect(settingsAt(3).stops()).toMatchObject([{ reason: "smoke" }]);
+  });
+
   it("survive a member deleting, altering or forging them", async () => {
     await mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "smoke" }, contextOf()));
     await mesh.until(() => settingsAt(1).stops().length === 1);

@@ -24,7 +24,6 @@ import type { Seal } from "../owner/records/sealing.ts";
 import { EnforcedSettings } from "./enforced-settings.ts";
 import {
   type ClearedStops,
-  clears,
   isCleared,
   maySet,
   plainStop,
@@ -149,7 +148,13 @@ export class AgreedSettings implements Service {
 
   /** Whether this stop, or a later one with its id, has been cleared. */
   hasCleared(stop: EmergencyStop): boolean {
-    return clears(this.#read(stopKey(stop.id)), stop);
+    return this.sinceOfCleared(stop.id) >= Date.parse(stop.since);
+  }
+
+  /** When the stop with this id was set, in ms since 1970, if it has been cleared. Otherwise minus infinity. */
+  sinceOfCleared(id: string): number {
+    const known = this.#read(stopKey(id));
+    return known?.clearedBy === undefined ? Number.NEGATIVE_INFINITY : Date.parse(known.since);
   }
 
   /**
@@ -320,6 +325,7 @@ export class AgreedSettings implements Service {
     }
     await this.#storeEarly();
     await this.#restore();
+    await this.#replaceFormerWitnesses();
     await this.records.reconcileSignatures();
   }
 
@@ -365,6 +371,18 @@ export class AgreedSettings implements Service {
     await mesh.transact((transaction) => {
       for (const setting of lost) transaction.put(settingsCollection, setting.id, setting);
     });
+  }
+
+  /** Without this, a node that comes later could not verify a stop that only a node which has since left had signed. */
+  async #replaceFormerWitnesses(): Promise<void> {
+    const { isMember, mesh, signer } = this.#components;
+    if (!isMember(this.#self)) return;
+    const stored = mesh.collection(settingsCollection);
+    for (const own of this.#enforced.all()) {
+      const { version, witness } = stored.get(own.id) ?? {};
+      if (isCleared(own.value) || version !== own.version || !witness || isMember(witness.node)) continue;
+      await stored.put(own.id, { ...own, witness: witnessOf(signer, this.#self, settingDigest(own)) });
+    }
   }
 
   async #isGood(setting: Setting): Promise<boolean> {

@@ -98,13 +98,3 @@ export function isCleared(value: object | null): value is StopSetting {
 export function versionOfStop({ since }: Pick<EmergencyStop, "since">): number {
   return Date.parse(since);
 }
-
-/** @param known the setting under the stop's key */
-export function clears(known: StopSetting | undefined, stop: EmergencyStop): boolean {
-  return known !== undefined && isCleared(known) && versionOfStop(known) >= versionOfStop(stop);
-}
-
-/** Whether the setting under a stop's key is that stop or a later one, and is not cleared. */
-export function holds(setting: Setting | undefined, stop: EmergencyStop): boolean {
-  return setting !== undefined && !isCleared(setting.value) && setting.version >= versionOfStop(stop);
-}

@@ -17,7 +17,6 @@ import {
   type Logger,
   type Random,
   type Service,
-  Subscriptions,
   seededRandom,
   silentLogger,
   startAll,
@@ -26,9 +25,10 @@ import {
 import { VirtualClock } from "@pi-controller/runtime/testing";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { PinLimits } from "../limits/pin-limits.ts";
-import { Announcements } from "../mesh/announcements.ts";
 import { gpioUseCases } from "../mesh/gpio-use-cases.ts";
+import { KnownStops } from "../mesh/known-stops.ts";
 import { ownerProcedures, pinStatesProcedure } from "../mesh/owner-procedures.ts";
+import { StopConfirmations } from "../mesh/stop-confirmations.ts";
 import type { GpioEvents, PinOwnerComponents } from "../owner/components.ts";
 import { createPinOwner } from "../owner/create-pin-owner.ts";
 import type { OwnerService } from "../owner/owner-service.ts";
@@ -159,6 +159,12 @@ export class GpioMesh {
     this.peers.delete(id);
     this.hub.kill(id);
     this.#machines.get(id)?.disk.kill();
+  }
+
+  /** Kills a peer, and takes it out of the mesh. The others notice at their next start. */
+  remove(index: number): void {
+    this.kill(index);
+    this.#machines.delete(nodeIdOf(index));
   }
 
   diskOf(index: number): SimulatedDisk {
@@ -327,13 +333,13 @@ export class GpioMesh {
       now,
       nodes,
     };
-    const announcements = new Announcements({
+    const confirmations = new StopConfirmations({
       ...components,
       ...witnessing,
-      obey: (stop) => service.obeyStop(stop),
+      activeStops: () => new KnownStops(components).ofMesh(),
+      obeyStop: (stop) => service.obeyStop(stop),
     });
-    announcements.serve(new Subscriptions());
-    const gpio = gpioUseCases({ ...components, announcements });
+    const gpio = gpioUseCases({ ...components, confirmations });
     procedures.add([
       ...ownerProcedures(async () => owner),
       pinStatesProcedure({ clock, feed, owner: async () => owner }),
@@ -356,7 +362,7 @@ export class GpioMesh {
       limits,
       events,
       problems: { onRequest: async () => pinProblems({ ...components, pins: service }) },
-      services: [documents, settings, ...storageServices, pins, service, network],
+      services: [documents, settings, ...storageServices, pins, service, confirmations, network],
       parts: { clock, network, nodes, dispatcher: procedures, pins: service },
       get simulation() {
         if (hardware.simulation === null)

@@ -209,11 +209,11 @@ export class ActiveStops {
   }
 
   /** Unlatches the mesh-wide stops that another node has published, or that a user has cleared. Call `look` next. */
-  unlatchAgreed(): void {
+  unlatchPublished(): void {
     const { settings } = this.#components;
     for (const [id, { scope, stop }] of this.#latched) {
-      const isAgreed = settings.hasCleared(stop) || settings.stops().some((each) => each.id === id);
-      if (scope === "mesh" && isAgreed) this.#latched.delete(id);
+      const isPublished = settings.hasCleared(stop) || settings.stops().some((each) => each.id === id);
+      if (scope === "mesh" && isPublished) this.#latched.delete(id);
     }
   }
 

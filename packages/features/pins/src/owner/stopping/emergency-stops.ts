@@ -31,7 +31,8 @@ export class EmergencyStops {
   readonly #alarms = new Set<AlarmKind>();
   /** Stops that have been logged, by id. */
   readonly #logged = new Map<string, EmergencyStop>();
-  readonly #publishing: SingleTimer;
+  /** Set only while the owner runs. Its start publishes the stops from before. */
+  #publishing: SingleTimer | undefined;
   #isRepairing = false;
   /** The latest attempt to make outputs safe. They must not be driven again until it has finished. */
   #halting: Promise<void> = Promise.resolve();
@@ -39,9 +40,6 @@ export class EmergencyStops {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#publishing = new SingleTimer(parts.clock, () => {
-      parts.stops.storeLatched().catch(parts.onUnfinished);
-    });
   }
 
   /** Resolves when the current stops would survive a power cut, or with false if the lease file cannot be written. */
@@ -62,23 +60,30 @@ export class EmergencyStops {
 
   /** Follows the stops and policy in the documents until the subscriptions end. */
   start(subscriptions: Subscriptions): void {
-    const { own, pinLimits, settings, stops, onError, onUnfinished } = this.#parts;
+    const { clock, own, pinLimits, settings, stops, onError, onUnfinished } = this.#parts;
     const heedAlarms = () => {
       for (const kind of this.#alarms) this.#onAlarmIsOn(kind);
     };
+    const onSettings = () => {
+      stops.unlatchPublished();
+      this.#onDocuments();
+    };
+    this.#publishing = new SingleTimer(clock, () => void stops.storeLatched().catch(onUnfinished));
     subscriptions.add(
       own.collection(stopsCollection).observe(() => this.#onDocuments()),
-      settings.observe(() => {
-        stops.unlatchAgreed();
-        this.#onDocuments();
-      }),
-      () => this.#publishing.cancel(),
+      settings.observe(onSettings),
       settings.observe(heedAlarms),
       pinLimits.observePolicy(heedAlarms),
+      () => {
+        this.#publishing?.cancel();
+        this.#publishing = undefined;
+      },
     );
     // Catch up on changes since the pins were restored.
     this.#onDocuments();
     this.#completeEarlierStops().catch((error: unknown) => onError(error, FORGETTING_FAILED));
+    // A stop from the lease file may have been cleared since, and must not be published again.
+    onSettings();
     if (stops.current !== undefined) stops.storeLatched().catch(onUnfinished);
     if (stops.withdrawn().length > 0 && stops.isDocumentChanged) onUnfinished();
   }
@@ -110,10 +115,15 @@ export class EmergencyStops {
     return this.#set({ id: newStopId(), cause: "user", by, reason, since: this.#now() }, correlationId);
   }
 
-  /** Applies a mesh-wide stop that a member has announced, and notes it in the lease file. That member publishes it. */
-  async obey(stop: EmergencyStop): Promise<StopOutcome> {
-    const { clock, supervision } = this.#parts;
-    if (this.#latch(stop, "mesh")) this.#publishing.ensure(PUBLISH_AFTER_MS);
+  /**
+   * Applies a mesh-wide stop that a member has announced, and notes it in the lease file. That member publishes it.
+   *
+   * @returns undefined if it has been cleared since, as a node finds that was hung or starting
+   */
+  async obey(stop: EmergencyStop): Promise<StopOutcome | undefined> {
+    const { clock, settings, supervision } = this.#parts;
+    if (settings.hasCleared(stop)) return undefined;
+    if (this.#latch(stop, "mesh")) this.#publishing?.ensure(PUBLISH_AFTER_MS);
     const halted = this.#halt();
     const remote = supervision.awaitRemoteOutputs();
     this.#log();
@@ -179,17 +189,17 @@ export class EmergencyStops {
   /** Emits the event for a new stop of this node once outputs are safe. */
   async #set(stop: EmergencyStop, correlationId: string | undefined): Promise<StopProblems | undefined> {
     const { stops, events, supervision } = this.#parts;
-    const scope = "node";
-    const isOneMore = this.#latch(stop, scope);
+    const isOneMore = this.#latch(stop, "node");
     const halted = this.#halt();
     const remote = supervision.awaitRemoteOutputs();
     this.#log();
     await this.#halting;
     const { cause, by, reason } = stop;
-    if (isOneMore) events.emit("gpio.stop.set", { scope, cause, by, reason, stop: stop.id }, correlationId);
+    if (isOneMore)
+      events.emit("gpio.stop.set", { scope: "node", cause, by, reason, stop: stop.id }, correlationId);
     // A repeated request counts as saved only once the first one is.
     const { isPublished, isSaved } = await this.#awaitDisk(
-      isOneMore ? stops.store(stop, scope) : stops.storeLatched(),
+      isOneMore ? stops.store(stop, "node") : stops.storeLatched(),
     );
     const unsafe = [...(await halted), ...(await remote)];
     return isPublished && unsafe.length === 0 ? undefined : { unsafe, isPublished, isSaved };

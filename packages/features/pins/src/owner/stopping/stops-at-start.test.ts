@@ -94,6 +94,18 @@ describe("at startup, the owner", () => {
     },
   );
 
+  it("does not publish a stop from the lease file again, if a later one with its id has been cleared", async () => {
+    const stop = stopOfAll();
+    await machine.finish(machine.service.obeyStop(stop));
+    const since = new Date(Date.parse(stop.since) + 1).toISOString();
+    await machine.finish(machine.service.stop({ comesBack: false }));
+    await machine.finish(putSigned("stop/stop-of-all", { ...stop, since, clearedBy: "ada" }));
+    await cutPower();
+    await machine.begin();
+    await machine.run(10_000);
+    expect([machine.settings.stops(), machine.level(17)]).toEqual([[], "low"]);
+  });
+
   it("keeps a stop that was set on a full disk during an interrupted wait for the mesh", async () => {
     // The lease file has to reach the card first, because a full disk cannot create it again.
     await machine.run(60_000);

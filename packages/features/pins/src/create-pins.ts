@@ -146,12 +146,7 @@ export function createPins(components: PinsComponents, options: { readonly bootE
     },
   });
   const shared = { ...components, settings, ...stopsOf(() => service) };
-  const known = new KnownStops(shared);
-  const confirmations = new StopConfirmations({
-    ...shared,
-    activeStops: () => known.ofMesh(),
-    obeyStop: (stop) => pins.obeyStop(stop),
-  });
+  const confirmations = stopConfirmations(shared, pins);
   const useCases = gpioUseCases({ ...shared, confirmations, feed: pins.changes });
   const backups = pinBackups({ ...components, pinLimits, settings, useCases });
   return {
@@ -263,6 +258,18 @@ function stopsOf(service: () => OwnerService | undefined) {
     unpublishedStops: () => service()?.unpublishedStops() ?? [],
     ownStops: () => service()?.ownStops(),
   };
+}
+
+function stopConfirmations(
+  components: KnownStopsComponents & Omit<StopConfirmationsComponents, "activeStops" | "obeyStop">,
+  pins: OwnPins,
+): StopConfirmations {
+  const known = new KnownStops(components);
+  return new StopConfirmations({
+    ...components,
+    activeStops: () => known.ofMesh(),
+    obeyStop: (stop) => pins.obeyStop(stop),
+  });
 }
 
 function agreedSettings(components: PinsComponents, others: () => readonly NodeId[]): AgreedSettings {

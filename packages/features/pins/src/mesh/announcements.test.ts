@@ -4,7 +4,7 @@ import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { afterEach, expect, it, vi } from "vitest";
 import { witnessOf } from "../settings/witness.ts";
 import { refusalOf } from "../testing/exchange.fixture.ts";
-import { GpioMesh, nodeIdOf } from "../testing/gpio-mesh.ts";
+import { GpioMesh, nodeIdOf, startGpioMesh } from "../testing/gpio-mesh.ts";
 import { contextOf } from "../testing/test-users.ts";
 import { announceMethod, confirmMethod } from "./announcements.ts";
 
@@ -83,7 +83,7 @@ it("a stop is repeated for a node whose confirmation was lost, which then leaves
   await mesh.run(5_000);
   expect(listAt(0).unconfirmed).toEqual([nodeIdOf(2)]);
   losing.mockRestore();
-  await mesh.run(10_000);
+  await mesh.run(20_000);
   expect(listAt(0).unconfirmed).toEqual([]);
 });
 
@@ -104,12 +104,12 @@ it("every node lists a node as unconfirmed until that has come back and confirme
   expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[nodeIdOf(2)], [nodeIdOf(2)]]);
   await mesh.begin(2);
   await mesh.connectAll();
-  await mesh.run(10_000);
+  await mesh.run(20_000);
   expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[], []]);
 });
 
 it("a node that comes back is told of a stop that no disk has stored", async () => {
-  await startChain(2);
+  mesh = await startGpioMesh({ nodes: 2 });
   mesh.diskOf(0).isBroken = true;
   mesh.kill(1);
   await stopAll();
@@ -119,7 +119,7 @@ it("a node that comes back is told of a stop that no disk has stored", async () 
   expect(listAt(1).mesh).toMatchObject([{ reason: "smoke" }]);
 });
 
-it("a node that restarts during a stop learns again which nodes have confirmed it", async () => {
+it("a node that restarts during a stop learns again which running nodes have confirmed it", async () => {
   await startChain(3);
   await stopAll();
   await mesh.run(10_000);
@@ -138,23 +138,50 @@ it("a node stays unconfirmed in every list while one of its outputs is not safe"
   expect(await stopAll()).toMatchObject({ unsafe: [nodeIdOf(1)], unconfirmed: [] });
   await mesh.run(10_000);
   expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[nodeIdOf(1)], [nodeIdOf(1)]]);
+  await mesh.run(600_000);
   obey.mockRestore();
-  await mesh.run(10_000);
+  await mesh.run(70_000);
   expect([listAt(0).unconfirmed, listAt(1).unconfirmed]).toEqual([[], []]);
 });
 
 it.each([
-  ["that all nodes have confirmed", false],
-  ["that a running node never confirms", true],
-])("a stop %s causes no messages after two minutes", async (_, isLost) => {
+  ["that all nodes have confirmed is not repeated", false, 0],
+  ["that a running node never confirms is repeated about once a minute", true, 40],
+])("a stop %s", async (_, isLost, most) => {
   await startChain(3);
   if (isLost) intercept(2, confirmMethod.name, lose);
   await stopAll();
   await mesh.run(120_000);
   const announced = vi.fn(async (payload: Uint8Array) => payload);
   intercept(1, announceMethod.name, announced);
-  await mesh.run(120_000);
-  expect(announced).not.toHaveBeenCalled();
+  await mesh.run(600_000);
+  expect(announced.mock.calls.length).toBeLessThanOrEqual(most);
+});
+
+it("a node that has confirmed a stop, but lost it in a restart, is stopped again", async () => {
+  mesh = await startGpioMesh({ nodes: 2 });
+  mesh.diskOf(0).isBroken = true;
+  vi.spyOn(mesh.peer(1).parts.pins, "obeyStop").mockResolvedValue({ unsafe: [], isSaved: false });
+  expect((await stopAll()).unconfirmed).toEqual([]);
+  await mesh.run(60_000);
+  mesh.kill(1);
+  await mesh.begin(1);
+  expect(listAt(1).mesh).toEqual([]);
+  await mesh.connectAll();
+  expect(listAt(1).mesh).toMatchObject([{ reason: "smoke" }]);
+});
+
+it("a stop that reuses a key outlasts the late clearing of the earlier one", async () => {
+  await startChain(2);
+  const context = contextOf("ada", { idempotencyKey: "every-time" });
+  const stop = () => mesh.finish(mesh.peer(0).gpio.stop(null, { reason: "" }, context));
+  await stop();
+  await mesh.run(5_000);
+  mesh.diskOf(1).isFull = true;
+  const cleared = await mesh.finish(mesh.peer(0).settings.clearStops(context));
+  await stop();
+  await mesh.finish(mesh.peer(1).settings.takeCleared(cleared));
+  expect(listAt(1).mesh).toHaveLength(1);
 });
 
 it("a stop that reuses the key of a cleared one is confirmed, although the clock has not advanced", async () => {

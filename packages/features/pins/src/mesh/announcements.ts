@@ -33,7 +33,8 @@ const MAX_UNSAFE = 12;
 /** More than can be in flight, because a node that forgot an announcement would pass it on again. */
 const MAX_REMEMBERED = 4_096;
 
-export const ALL_SAFE: StopOutcome = { unsafe: [], isSaved: true };
+/** Only the arrival of a clearing matters. */
+const CLEARED: StopOutcome = { unsafe: [], isSaved: true };
 
 const stopMessageSchema = z.object({
   stop: emergencyStopSchema,
@@ -169,7 +170,7 @@ export class Announcements {
     try {
       const outcome = await ("stop" in message
         ? obey(message)
-        : settings.takeCleared(message).then(() => ALL_SAFE));
+        : settings.takeCleared(message).then(() => CLEARED));
       if (outcome === undefined) return;
       const text = JSON.stringify({ ...outcome, unsafe: outcome.unsafe.slice(0, MAX_UNSAFE) });
       this.#takeConfirmation(id, {
@@ -177,7 +178,8 @@ export class Announcements {
         witness: witnessOf(signer, network.self, digestOfConfirmation(id, text)),
       });
     } catch (error) {
-      logger.warn({ error }, "Could not apply an emergency stop or its clearing");
+      // The owner of the pins has logged the cause, and the asking node lists this one.
+      logger.debug({ error }, "Could not apply an emergency stop or its clearing");
     }
   }
 

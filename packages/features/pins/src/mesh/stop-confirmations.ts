@@ -6,19 +6,17 @@ import type { StopOutcome } from "../owner/pin-owner.ts";
 import type { AgreedSettings } from "../settings/agreed-settings.ts";
 import type { ClearedStops } from "../settings/setting.ts";
 import {
-  ALL_SAFE,
   Announcements,
   type AnnouncementsComponents,
   SILENCE_MS,
   type StopMessage,
 } from "./announcements.ts";
 
-/** Longer than a node waits for confirmations, so that the node which is asking gets to report them first. */
-const REPEAT_AFTER_MS = 2 * SILENCE_MS;
+/** The silence before a repeat. The first is longer than a node waits for one more confirmation, and each further one is twice as long. */
+const FIRST_SILENCE_MS = 2 * SILENCE_MS;
+const MAX_SILENCE_MS = 60_000;
 /** Each node adds a random delay of up to this much per node, so that usually only one repeats. */
 const JITTER_PER_NODE_MS = 500;
-/** Repeats end after this many announcements, until a node comes or goes. */
-const MAX_ANNOUNCEMENTS = 20;
 const MAX_STOPS = 64;
 
 export interface StopConfirmationsComponents extends Omit<AnnouncementsComponents, "obey"> {
@@ -43,8 +41,10 @@ export class StopConfirmations implements Service {
   readonly #safe = new RecentMap<string, Set<NodeId>>(MAX_STOPS);
   /** Undefined unless this service runs. */
   #timer: SingleTimer | undefined;
-  #heardMs = Number.NEGATIVE_INFINITY;
-  #heardCount = 0;
+  readonly #gone = new Set<NodeId>();
+  #heardMs = 0;
+  /** Since the last new stop, or the last return of a node. A repeat has two: the question and the result. */
+  #announcementCount = 0;
 
   constructor(components: StopConfirmationsComponents) {
     this.#components = components;
@@ -55,12 +55,13 @@ export class StopConfirmations implements Service {
     const { clock, nodes, settings } = this.#components;
     this.#announcements.serve(this.#subscriptions);
     this.#timer = new SingleTimer(clock, () => void this.#repeat());
-    const reconsider = (): void => {
-      this.#heardCount = 0;
-      this.#scheduleRepeat();
-    };
-    this.#subscriptions.add(nodes.observe(reconsider), settings.observe(reconsider));
-    reconsider();
+    // The stops on this node's disk may have been cleared while it was off, so it listens first.
+    this.#heardMs = clock.monotonic();
+    this.#subscriptions.add(
+      nodes.observe((node) => this.#onMembership(node)),
+      settings.observe(() => this.#scheduleRepeat()),
+    );
+    this.#scheduleRepeat();
   }
 
   async stop(): Promise<void> {
@@ -88,8 +89,8 @@ export class StopConfirmations implements Service {
     };
     const isAwaited = (node: NodeId) => !isGone(nodes, node) && message.safe?.includes(node) !== true;
     await this.#announcements.announce(message, { isAwaited, onOutcome, timeoutMs });
-    // The other nodes list the unconfirmed ones too.
-    if (this.#components.activeStops().some(({ id }) => id === stop.id))
+    // Tells the other nodes the result.
+    if (this.#timer !== undefined && this.#components.activeStops().some(({ id }) => id === stop.id))
       void this.#announcements.announce(this.#repeatOf(stop), { isAwaited, onOutcome, timeoutMs: 0 });
     return outcomes;
   }
@@ -101,21 +102,30 @@ export class StopConfirmations implements Service {
   }
 
   async #obey({ safe, stop }: StopMessage): Promise<StopOutcome | undefined> {
-    const { clock, network, obeyStop } = this.#components;
+    const { clock, network, nodes, obeyStop } = this.#components;
     const known = this.#safeUnder(stop);
-    const wasSafe = known.has(network.self);
-    for (const node of this.#components.nodes.all())
-      if (node !== network.self && safe?.includes(node)) known.add(node);
-    // Obeying again would only cost a write to the card.
-    const obeying = safe !== undefined && wasSafe ? ALL_SAFE : obeyStop(stop);
+    const isSettled = known.has(network.self) && safe?.includes(network.self) === true;
+    const obeying = isSettled ? undefined : obeyStop(stop);
+    for (const node of nodes.all()) if (node !== network.self && safe?.includes(node)) known.add(node);
     this.#heardMs = clock.monotonic();
-    this.#heardCount++;
+    this.#announcementCount = safe === undefined ? 0 : this.#announcementCount + 1;
     this.#timer?.cancel();
     this.#scheduleRepeat();
     const outcome = await obeying;
     if (outcome !== undefined) this.#note(stop, network.self, outcome);
     this.#scheduleRepeat();
-    return safe?.includes(network.self) === true ? undefined : outcome;
+    return outcome;
+  }
+
+  /** A node that returns has to confirm again, because it may have lost a stop that it could not save. */
+  #onMembership(node: NodeId): void {
+    if (isGone(this.#components.nodes, node)) this.#gone.add(node);
+    else if (this.#gone.delete(node)) {
+      for (const safe of this.#safe.values()) safe.delete(node);
+      this.#announcementCount = 0;
+      this.#timer?.cancel();
+    }
+    this.#scheduleRepeat();
   }
 
   #note(stop: EmergencyStop, node: NodeId, { unsafe }: StopOutcome): void {
@@ -126,13 +136,17 @@ export class StopConfirmations implements Service {
   #scheduleRepeat(): void {
     const { clock, nodes, random } = this.#components;
     if (!this.#needsRepeat()) return this.#timer?.cancel();
-    const quietMs = Math.max(0, this.#heardMs + REPEAT_AFTER_MS - clock.monotonic());
-    this.#timer?.ensure(quietMs + random.next() * JITTER_PER_NODE_MS * nodes.all().length);
+    const silenceMs = Math.min(
+      FIRST_SILENCE_MS * 2 ** Math.floor(this.#announcementCount / 2),
+      MAX_SILENCE_MS,
+    );
+    const leftMs = Math.max(0, this.#heardMs + silenceMs - clock.monotonic());
+    this.#timer?.ensure(leftMs + random.next() * JITTER_PER_NODE_MS * nodes.all().length);
   }
 
   #needsRepeat(): boolean {
     const { nodes } = this.#components;
-    return this.#heardCount < MAX_ANNOUNCEMENTS && this.unconfirmed().some((node) => !isGone(nodes, node));
+    return this.unconfirmed().some((node) => !isGone(nodes, node));
   }
 
   async #repeat(): Promise<void> {

@@ -61,8 +61,8 @@ export function stopRequests(components: Components): Pick<GpioUseCases, "stops"
     // A repeated request, perhaps to another peer, sets no second stop.
     const id =
       idempotencyKey === undefined ? randomUUID() : hash("sha256", `${userName}\0${idempotencyKey}`, "hex");
-    // Nodes ignore a stop that is no later than a cleared one with its id, and this clock may be behind.
-    const since = new Date(Math.max(now(), settings.sinceOfCleared(id) + 1)).toISOString();
+    // Nodes ignore a stop that is no later than a known one with its id, and this clock may be behind.
+    const since = new Date(Math.max(now(), settings.sinceOf(id) + 1)).toISOString();
     return { id, cause: "user", by: userName, reason, since };
   }
 

@@ -138,10 +138,16 @@ export class OwnPins implements Service {
     return (await this.#takingStops()).service.owner;
   }
 
-  /** See `OwnerService.obeyStop`. Once the owner runs, the drivers are called before this returns. @throws as `owner` */
+  /**
+   * See `OwnerService.obeyStop`. A running owner calls the drivers before this returns. One that is starting obeys at once too,
+   * but knows all its outputs only when it is ready.
+   *
+   * @throws as `owner`
+   */
   async obeyStop(...stop: Parameters<OwnerService["obeyStop"]>): ReturnType<OwnerService["obeyStop"]> {
     if (this.#suspension !== undefined) throw this.#suspension;
-    return (this.#opened ?? (await this.#takingStops())).service.obeyStop(...stop);
+    if (this.#opened === undefined) await (await this.#takingStops()).service.obeyStop(...stop);
+    return (this.#opened ?? (await this.#opening)).service.obeyStop(...stop);
   }
 
   /** Resolves as soon as the drivers run, which can be long before the owner is ready. @throws as `owner` */

@@ -148,13 +148,15 @@ export class AgreedSettings implements Service {
 
   /** Whether this stop, or a later one with its id, has been cleared. */
   hasCleared(stop: EmergencyStop): boolean {
-    return this.sinceOfCleared(stop.id) >= Date.parse(stop.since);
+    return (
+      this.#read(stopKey(stop.id))?.clearedBy !== undefined && this.sinceOf(stop.id) >= Date.parse(stop.since)
+    );
   }
 
-  /** When the stop with this id was set, in ms since 1970, if it has been cleared. Otherwise minus infinity. */
-  sinceOfCleared(id: string): number {
+  /** When the stop with this id was set, in ms since 1970, even if it has been cleared. Minus infinity if there is none. */
+  sinceOf(id: string): number {
     const known = this.#read(stopKey(id));
-    return known?.clearedBy === undefined ? Number.NEGATIVE_INFINITY : Date.parse(known.since);
+    return known === undefined ? Number.NEGATIVE_INFINITY : Date.parse(known.since);
   }
 
   /**
@@ -373,7 +375,7 @@ export class AgreedSettings implements Service {
     });
   }
 
-  /** Without this, a node that comes later could not verify a stop that only a node which has since left had signed. */
+  /** Once its witness has left the mesh, a stop may have no signature that a new or returning node accepts. */
   async #replaceFormerWitnesses(): Promise<void> {
     const { isMember, mesh, signer } = this.#components;
     if (!isMember(this.#self)) return;

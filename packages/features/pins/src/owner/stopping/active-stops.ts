@@ -211,10 +211,8 @@ export class ActiveStops {
   /** Unlatches the mesh-wide stops that another node has published, or that a user has cleared. Call `look` next. */
   unlatchPublished(): void {
     const { settings } = this.#components;
-    for (const [id, { scope, stop }] of this.#latched) {
-      const isPublished = settings.hasCleared(stop) || settings.stops().some((each) => each.id === id);
-      if (scope === "mesh" && isPublished) this.#latched.delete(id);
-    }
+    for (const [id, { scope, stop }] of this.#latched)
+      if (scope === "mesh" && settings.sinceOf(id) >= Date.parse(stop.since)) this.#latched.delete(id);
   }
 
   /**

@@ -181,7 +181,11 @@ export class EmergencyStops {
   #latch(stop: EmergencyStop, scope: StopScope): boolean {
     const { stops } = this.#parts;
     const present = stops.of(scope);
-    if (standInFor(stop, present) !== undefined || present.some(({ id }) => id === stop.id)) return false;
+    // An earlier mesh-wide stop with the same id may just have been cleared elsewhere.
+    const isActive = present.some(
+      ({ id, since }) => id === stop.id && (scope === "node" || Date.parse(since) >= Date.parse(stop.since)),
+    );
+    if (isActive || standInFor(stop, present) !== undefined) return false;
     stops.latch(stop, scope);
     return true;
   }

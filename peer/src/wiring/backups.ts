@@ -20,7 +20,14 @@ export function createBackups(
   context: ContextFactory,
   ports: Pick<
     BackupsPorts,
-    "clusterToBackUp" | "confirmLabels" | "isNameSigned" | "makeWayFor" | "parts" | "pins" | "signedRecords"
+    | "clusterToBackUp"
+    | "confirmLabels"
+    | "isNameSigned"
+    | "makeWayFor"
+    | "parts"
+    | "pins"
+    | "sensorIdsOf"
+    | "signedRecords"
   >,
 ): BackupsFeature {
   const { component, documents, security, signer, trust } = member;

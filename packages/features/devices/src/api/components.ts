@@ -11,7 +11,7 @@ export interface EditComponents
       | "commands"
       | "deviceNames"
       | "endGrants"
-      | "renameIn"
+      | "otherUses"
       | "reservationsOf"
       | "rules"
       | "ruleUses"

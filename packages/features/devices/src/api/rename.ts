@@ -20,8 +20,7 @@ export async function renameDevice(
     const message = `Several nodes have a device called ${from}. Delete all but one first`;
     throw new MeshError("FAILED_PRECONDITION", message);
   }
-  // The revision of the name's record is not the device's.
-  await deviceNames.rename(id, newName, { ...call, ifMatch: undefined, tell: () => {} });
+  await deviceNames.rename({ device: id, name: newName }, call);
   const data = { name: newName, from, by: call.requester.userName };
   events.emit("devices.device.renamed", { node: before.node, data });
   const device = catalog.find(id) ?? before;

@@ -40,10 +40,6 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     isNameSigned: (node) => mesh.nodes.names.isNameSigned(node),
     confirmLabels: (node, labels, call) => mesh.nodes.names.confirm(node, { labels }, call),
     makeWayFor: (node, naming, call) => mesh.nodes.names.makeWayFor(node, naming, call),
-    sensorIdsOf(nodeNames): string[] {
-      const { idOf, nodeSensors } = home.deviceNames.names;
-      return [...nodeNames.map(idOf), ...nodeSensors().keys()];
-    },
     parts: () => features().flatMap(({ backupParts = [] }) => backupParts),
     signedRecords: () => features().flatMap(({ signedRecords = [] }) => signedRecords),
   });
@@ -77,10 +73,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     featuresInUse: (): string[] => namesInUse({ apps, ...mesh, ...home }),
     locks,
     power: machine.power,
-    prepareRename(node, name, call): Promise<void> {
-      const isOfLostNode = security.replacement.isLostNode(name) || backups.isLostNode(name);
-      return home.devices.keepNodeSensor({ node, name, isOfLostNode }, call);
-    },
+    prepareRename: (node, call) => home.devices.prepareNodeRename(node, call),
     showConflict: (conflict) => home.deviceNames.references.translateConflict(conflict),
   });
   const security = createSecurityFeatures(member, context, { apps, features, names: mesh.nodes.names, pins });

@@ -86,13 +86,12 @@ describe.skipIf(skipWithout(capabilities.browser))("a rack of two Pis", () => {
     expect(pictl("export")).toBe(before);
   });
 
-  it("gives it to a role that may see the node as a device too", async () => {
+  it("refuses to rename a node that a role may see as a device", async () => {
     const rules = [{ verbs: ["get"], resources: ["devices"], names: ["pi-b"] }];
     const saved = await first.send("PUT", "/api/v2/roles/family", { rules, password: first.access.password });
     expect(saved).toMatchObject({ status: 200 });
-    pictl("nodes update pi-b --name shed");
-    expect(pictl("export")).not.toContain("pi-b");
-    pictl("nodes update shed --name pi-b");
+    expect(pictl("nodes update pi-b --name shed")).toContain("has access to pi-b as a device");
+    expect(pictl("nodes list")).not.toContain("shed");
   });
 
   it("changes it into a shutdown in the editor", async () => {

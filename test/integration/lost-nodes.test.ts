@@ -70,8 +70,6 @@ beforeAll(async () => {
   [peer] = old;
   const applied = await pictl("apply", fileWith(HOME));
   expect(applied.code, applied.notes).toBe(0);
-  // Its sensor keeps the id pi-b.
-  expect(await pictl("nodes", "update", "pi-b", "--name", "shed")).toMatchObject({ code: 0 });
   const login = { name: "wall tablet", publicKey: "A".repeat(43), expiresInDays: 1 };
   const { code } = (await send("POST", "terminal-logins", login)) as { code: string };
   await send("POST", "tablets", { name: "kitchen", view: "hall", code });
@@ -111,32 +109,32 @@ it("lets what reads a lost node wait for that node's replacement", async () => {
 });
 
 it("refuses a machine that has already taken another lost node's place, and changes nothing", async () => {
-  expect(await pictl("backups", "replace-node", "shed", "pi-a")).toMatchObject({
+  expect(await pictl("backups", "replace-node", "pi-b", "pi-a")).toMatchObject({
     notes: expect.stringContaining("pi-a has already taken the place of another lost node"),
   });
   expect(await peer.nodes()).toMatchObject([{ name: "pi-a" }]);
-  expect(((await send("GET", "backups")) as BackupList).lostNodes.at(-1)).toMatchObject({ name: "shed" });
+  expect(((await send("GET", "backups")) as BackupList).lostNodes.at(-1)).toMatchObject({ name: "pi-b" });
 });
 
 it("brings back what reads a lost node once that is replaced", async () => {
   const next = await startNew("new-b", "--join-token-file", fileWith((await makeJoinToken(peer)).token));
   await joinByToken(peer, next);
   await allSee([peer], ["new-b"], "alive");
-  expect(await pictl("backups", "replace-node", "shed", "new-b")).toMatchObject({ code: 0 });
+  expect(await pictl("backups", "replace-node", "pi-b", "new-b")).toMatchObject({ code: 0 });
   expect(await endOfRun()).toMatchObject({ state: "done", remaining: [] });
   expect(await send("GET", "views/hall")).toMatchObject({
-    items: ["pi-a", { chart: ["pi-a.temperature", "shed.temperature"] }],
+    items: ["pi-a", { chart: ["pi-a.temperature", "pi-b.temperature"] }],
   });
 });
 
 it("applies a template to the machine that has taken a lost node's labels", async () => {
   await expect
     .poll(() => send("GET", "node-templates/bench"), { timeout: PATIENCE_MS })
-    .toMatchObject({ nodes: [{ name: "shed", state: "applied", devices: ["pi-b-led"] }] });
+    .toMatchObject({ nodes: [{ name: "pi-b", state: "applied", devices: ["pi-b-led"] }] });
 });
 
 it("ends an apply that only changes a node's label once that node has left its template", async () => {
-  const labelled = HOME.replaceAll("pi-b", "shed").replace("room: lab", "room: hall");
+  const labelled = HOME.replace("room: lab", "room: hall");
   const applied = await pictl("apply", fileWith(labelled));
   expect(applied.code, applied.notes).toBe(0);
 });

@@ -20,14 +20,7 @@ export function createBackups(
   context: ContextFactory,
   ports: Pick<
     BackupsPorts,
-    | "clusterToBackUp"
-    | "confirmLabels"
-    | "isNameSigned"
-    | "makeWayFor"
-    | "parts"
-    | "pins"
-    | "sensorIdsOf"
-    | "signedRecords"
+    "clusterToBackUp" | "confirmLabels" | "isNameSigned" | "makeWayFor" | "parts" | "pins" | "signedRecords"
   >,
 ): BackupsFeature {
   const { component, documents, security, signer, trust } = member;

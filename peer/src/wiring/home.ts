@@ -100,7 +100,7 @@ export function createHomeFeatures(member: Member, context: ContextFactory, port
       follow: (...change) => rules.follow(...change),
       catchUp: () => rules.catchUp(),
     },
-    otherUses: otherUses(member, views),
+    renameIn: nameReferences(member, views),
     endGrants: (name) => endGrantsOf("devices", name),
     ...requestPorts(member, devicesContext, deviceNames.references),
   });
@@ -167,9 +167,8 @@ function createDeviceNames(
       users()
         .devices.directory.list()
         .map(({ name }) => name),
-    refusalOfName: (record) =>
-      users().devices.refusalOfName(record) ??
-      refusalByTemplates(users().templates.specs(), record.device, record.name),
+    refusalOfName: (id, name) =>
+      users().devices.refusalOfName(id, name) ?? refusalByTemplates(users().templates.specs(), id, name),
   });
   const exists = (id: string) => users().devices.directory.get(id) !== undefined;
   return { ...feature, references: new DeviceReferences(feature.names, exists) };
@@ -199,19 +198,22 @@ function wordingOf(names: DeviceNames): Parameters<typeof historyFeature>[1]["wo
   };
 }
 
-function otherUses({ trust }: Member, views: ViewsFeature): NonNullable<DevicesPorts["otherUses"]> {
+function nameReferences({ trust }: Member, views: ViewsFeature): NonNullable<DevicesPorts["renameIn"]> {
   const isIn = (rules: readonly Rule[], name: string): boolean =>
     rules.some(
       ({ names, resources }) =>
         names?.includes(name) && resources.some((each) => each === "*" || DEVICE_RESOURCES.includes(each)),
     );
-  return (name) => ({
-    views: views.showsDevice(name),
-    roles: [...trust.view.roles.values()].some(({ rules }) => isIn(rules, name)),
-    tokens: [...trust.view.apiTokens.values()].some(
-      ({ revoked, scope }) => !revoked && isIn(scope ?? [], name),
-    ),
-  });
+  return {
+    views: views.renameDevice,
+    using: (name) => ({
+      views: views.showsDevice(name),
+      roles: [...trust.view.roles.values()].some(({ rules }) => isIn(rules, name)),
+      tokens: [...trust.view.apiTokens.values()].some(
+        ({ revoked, scope }) => !revoked && isIn(scope ?? [], name),
+      ),
+    }),
+  };
 }
 
 function isInForce({ trust: { view } }: Member, userId: string, atMs: number): boolean {

@@ -7,7 +7,7 @@ import {
   updateDevice,
 } from "@pi-controller/devices/contract";
 import { contextOf, nodeIdOf } from "@pi-controller/pins/testing";
-import { createRule, deleteRule, listRules, updateRule } from "@pi-controller/rules/contract";
+import { createRule } from "@pi-controller/rules/contract";
 import { DAY_MS } from "@pi-controller/schema";
 import { describe, expect, it } from "vitest";
 import * as z from "zod";
@@ -34,7 +34,6 @@ import {
   OUTAGES,
   type Return,
   switchOff,
-  watchExposure,
 } from "./moves.ts";
 
 const PENDING = { allowPending: true } as const;
@@ -50,7 +49,7 @@ async function plantOldChange(home: Home, change: Omit<FormerChange, "signature"
 
 /** Leaves what release 0.4.0 has saved for a rename on node 1: a pending change, and rules with the new name. */
 async function plantOldRename(home: Home, from = "pump", to = "well-pump"): Promise<void> {
-  const node = nodeIdOf(1);
+  const [node, context] = [nodeIdOf(1), contextOf()];
   const { documents } = home.mesh.peer(0);
   const id = documents.node(node).collection(devicesCollection).get(from)?.id ?? "";
   const savedAt = new Date(home.clock.now()).toISOString();
@@ -67,15 +66,7 @@ async function plantOldRename(home: Home, from = "pump", to = "well-pump"): Prom
     version: 1,
   };
   await plantOldChange(home, change);
-  if ((await home.call(listRules, {})).items.length === 0) return;
-  await home.call(updateRule, {
-    name: "dry-run",
-    while: { device: "dry", is: "on" },
-    block: [to],
-    ...PENDING,
-  });
-  const keep = [{ device: to, value: "on" as const }];
-  await home.call(updateRule, { name: "water", while: { device: "wanted", is: "on" }, keep, ...PENDING });
+  await home.finish(home.rules().follow({ devices: [to], renaming: { from, to } }, context));
 }
 
 describe.each(OUTAGES)("a rename of release 0.4.0 on a node that is %s", (_outage, takeDown) => {
@@ -90,45 +81,17 @@ describe.each(OUTAGES)("a rename of release 0.4.0 on a node that is %s", (_outag
     await expectNothingPending(home);
   });
 
-  it("outlasts the cancellation of the device's other edits, and is not cancelled while rules use it", async () => {
+  it("is cancelled separately from the device's other edits", async () => {
     const home = await homeWithBlockedPump(1);
     const bringBack = await takeDown(home, 1);
     await plantOldRename(home);
     await home.call(updateDevice, { name: "well-pump", gpio: 22, ...PENDING });
     await home.call(cancelDeviceChange, { name: "well-pump" });
-    await expect(home.call(cancelDeviceChange, { name: "well-pump" })).rejects.toThrow("well-pump: rules");
+    await home.call(cancelDeviceChange, { name: "pump" });
     expect(await bringBack()).toEqual([]);
-    await expectToRunOnceUnblocked(home, "well-pump");
+    await expectToRunOnceUnblocked(home, "pump");
     await expectNothingPending(home);
-    expect((await home.call(getDevice, { name: "well-pump" })).settings.gpio).toBe(17);
-  });
-
-  it("is cancelled once no rule uses the new name", async () => {
-    const home = await homeWithBlockedPump(1);
-    const bringBack = await takeDown(home, 1);
-    await plantOldRename(home);
-    for (const name of ["water", "dry-run"]) await home.call(deleteRule, { name, ...PENDING });
-    await home.call(cancelDeviceChange, { name: "well-pump" });
-    await bringBack();
-    expect(await home.names()).toEqual(["dry", "pump", "wanted"]);
-    await expectNothingPending(home);
-  });
-
-  it.each([
-    ["lets the device move to another node", 2],
-    ["lets the device move away and back", 1],
-  ])("%s", async (_title, node) => {
-    const home = await homeWithBlockedPump(1);
-    const bringBack = await takeDown(home, 1);
-    await plantOldRename(home);
-    const lapses = watchExposure(home, 2);
-    await move(home, "well-pump", 2);
-    if (node === 1) await home.call(updateDevice, { name: "well-pump", node: nodeIdOf(1), ...PENDING });
-    expect([await bringBack(), lapses]).toEqual([[], []]);
-    expect(await home.names()).toEqual(["dry", "wanted", "well-pump"]);
-    expect((await home.call(getDevice, { name: "well-pump" })).node).toBe(nodeIdOf(node));
-    await expectToRunOnceUnblocked(home, "well-pump");
-    await expectNothingPending(home);
+    expect((await home.call(getDevice, { name: "pump" })).settings.gpio).toBe(17);
   });
 });
 
@@ -180,17 +143,14 @@ describe("a pending rename of release 0.4.0", () => {
     await expectToRunOnceUnblocked(home, "well");
   });
 
-  it("names the command that lets an edited device move off its dead node", async () => {
+  it("names the command that lets the device move off its dead node", async () => {
     const home = await homeWithBlockedPump(1);
-    const bringBack = await switchOff(home, 1);
+    await switchOff(home, 1);
     await plantOldRename(home);
-    await home.call(updateDevice, { name: "well-pump", gpio: 22, ...PENDING });
     await expect(move(home, "well-pump", 2)).rejects.toThrow("pictl devices cancel well-pump");
     await home.call(cancelDeviceChange, { name: "well-pump" });
-    await move(home, "well-pump", 2);
-    expect(await bringBack()).toEqual([]);
-    await expectToRunOnceUnblocked(home, "well-pump");
-    await expectNothingPending(home);
+    await move(home, "pump", 2);
+    await expectToRunOnceUnblocked(home, "pump");
   });
 
   it("keeps the old name taken on its node", async () => {

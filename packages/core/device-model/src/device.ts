@@ -198,42 +198,26 @@ const NODE_CHANNELS: Channel[] = [
   { name: "throttled", type: "binary", unit: "", decimals: 0, words: ["no", "yes"] },
 ];
 
-interface NamedNode {
-  readonly id: string;
-  readonly name: string;
-}
-
-export function nodeDeviceOf({ id: node, name: displayName }: NamedNode, name: string): DeviceInfo {
-  return {
-    name,
-    displayName,
-    node,
-    kind: "sensor",
-    channels: NODE_CHANNELS,
-    intervalSeconds: 10,
-    isNode: true,
-  };
-}
-
 /**
  * The sensors that stand for nodes. Each has its node's name or, if an added device has that, a name such as `pi-a-node`.
  *
  * @param nodes of several with one name, the first gets it
- * @param isTaken whether anything but that node has a name
+ * @param isTaken whether an added device has a name
  * @returns the sensors by name
  */
 export function nodeDevicesOf(
-  nodes: readonly NamedNode[],
-  isTaken: (name: string, node: string) => boolean,
+  nodes: readonly { readonly id: string; readonly name: string }[],
+  isTaken: (name: string) => boolean,
 ): Map<string, DeviceInfo> {
   const devices = new Map<string, DeviceInfo>();
-  const rankOf = ({ id, name }: NamedNode) => Number(isTaken(name, id));
+  const shared = { kind: "sensor", channels: NODE_CHANNELS, intervalSeconds: 10, isNode: true } as const;
   // Nodes whose own names are free come first, so that another's longer name cannot displace them.
-  for (const node of nodes.toSorted((one, other) => rankOf(one) - rankOf(other))) {
-    const name = [node.name, `${node.name.slice(0, 58)}-node`].find(
-      (each) => !isTaken(each, node.id) && !devices.has(each),
+  const ordered = nodes.toSorted((one, other) => Number(isTaken(one.name)) - Number(isTaken(other.name)));
+  for (const { id: node, name: displayName } of ordered) {
+    const name = [displayName, `${displayName.slice(0, 58)}-node`].find(
+      (each) => !isTaken(each) && !devices.has(each),
     );
-    if (name !== undefined) devices.set(name, nodeDeviceOf(node, name));
+    if (name !== undefined) devices.set(name, { name, displayName, node, ...shared });
   }
   return devices;
 }

@@ -14,7 +14,7 @@ import { type BackupsOptions, type BackupsPorts, createModules } from "./modules
 import { oldCardProcedures } from "./old-cards.ts";
 import { backupProblemSource } from "./problems/problem-source.ts";
 import { backupProcedures, rekeyingProcedures } from "./procedures.ts";
-import { listedLostNodes, unrestoredNames } from "./records.ts";
+import { unrestoredNames } from "./records.ts";
 import { recoveryKeysOf } from "./secrets/sealing.ts";
 import { targetsBackup } from "./targets/restoring.ts";
 
@@ -24,8 +24,6 @@ export interface BackupsFeature extends Feature {
   readonly storage: BackupStorage;
   /** The backup targets that have this folder or address. */
   readonly targetsAt: (place: string) => readonly { readonly id: string; readonly node: NodeId }[];
-  /** Whether a node of the restored mesh with this name still waits for a machine. */
-  readonly isLostNode: (name: string) => boolean;
   /** See `unrestoredNames`. */
   readonly unrestoredNames: (part: string) => readonly string[];
   readonly recovery: Pick<Recovery, "recover">;
@@ -78,7 +76,6 @@ export function backupsFeature(
     clusters: clusters.restores,
     storage: backupStorage({ ...modules, withAuthority: ports.withAuthority }),
     targetsAt: (place) => modules.targets.all().filter((target) => target.place === place),
-    isLostNode: (name) => listedLostNodes(context.documents.mesh).some((node) => node.name === name),
     unrestoredNames: (part) =>
       unrestoredNames(context.documents.mesh, part, (name) => successors.find(name) !== undefined),
     recovery: lazyRecovery(context, { kit: modules.kit, recoverAdmin: ports.recoverAdmin }, options),

@@ -59,8 +59,6 @@ export interface BackupsPorts
   readonly makeWayFor: (node: NodeId, lost: SavedNode, call: CallContext) => Promise<void>;
   /** Signs a node's labels as the calling user. */
   readonly confirmLabels: (node: NodeId, labels: Labels, call: CallContext) => Promise<void>;
-  /** The ids by which rules, formulas and views may read the nodes with these names. */
-  readonly sensorIdsOf: (nodeNames: readonly string[]) => string[];
   readonly keptCopy: KeptCopy;
   readonly pins: PinRestores;
   readonly clusterToBackUp: ClusterSource["inTurn"];

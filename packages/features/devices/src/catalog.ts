@@ -1,5 +1,4 @@
-import { isDeepStrictEqual } from "node:util";
-import type { DeviceInfo } from "@pi-controller/device-model";
+import { type DeviceInfo, nodeDevicesOf } from "@pi-controller/device-model";
 import { reportsCollection } from "@pi-controller/feature/node-status";
 import { isGone } from "@pi-controller/procedures";
 import { Emitter, Subscriptions, type Unsubscribe } from "@pi-controller/runtime";
@@ -8,8 +7,7 @@ import { changeResource } from "./changes/resource.ts";
 import type { PendingChange } from "./contract/index.ts";
 import { infoOf, withPresentName } from "./device-info.ts";
 import { deletionsCollection } from "./migrations/deletions.ts";
-import { nodeSensors } from "./names/node-sensors.ts";
-import type { DevicesContext, DevicesPorts } from "./ports.ts";
+import type { DevicesContext } from "./ports.ts";
 import {
   type DeviceRecord,
   devicesCollection,
@@ -37,7 +35,6 @@ type Index = ReadonlyMap<string, Namesakes>;
 
 export interface CatalogComponents
   extends Pick<DevicesContext, "documents" | "logger" | "membership" | "names" | "network" | "roster"> {
-  readonly deviceNames?: DevicesPorts["deviceNames"];
   readonly trust: Pick<DevicesContext["trust"], "observe">;
   /** This node's devices, from its own file. */
   readonly ownRecords: () => readonly DeviceRecord[];
@@ -79,18 +76,11 @@ export class DeviceCatalog {
     return this.all().get(name)?.[0];
   }
 
-  /** The sensors that stand for nodes, by id. They have no records, so no other method lists them. */
+  /** The sensors that stand for nodes, by name. They have no records, so no other method lists them. */
   nodeDevices(): ReadonlyMap<string, DeviceInfo> {
     if (this.#cached === undefined) return this.#readNodes();
     this.#cachedNodes ??= this.#readNodes();
     return this.#cachedNodes;
-  }
-
-  /** The sensors that a node would have under another name. */
-  nodeDevicesIfNamed(node: NodeId, name: string): DeviceInfo[] {
-    return [...this.#readNodes((id) => (id === node ? name : undefined)).values()].filter(
-      (info) => info.node === node,
-    );
   }
 
   /** A device as its node runs it, without any pending change. */
@@ -134,10 +124,10 @@ export class DeviceCatalog {
     this.#followNodes(this.#components.membership.all());
     this.#cached = this.#read();
     const nodesBefore = this.#cachedNodes;
-    this.#cachedNodes = nodesBefore && this.#readNodesAfter(nodesBefore);
+    this.#cachedNodes = nodesBefore && this.#readNodes();
     const changed = new Set([
       ...differences(before, this.#cached, haveSameEntries),
-      ...differences(nodesBefore, this.#cachedNodes, isDeepStrictEqual),
+      ...differences(nodesBefore, this.#cachedNodes, (one, other) => one.node === other.node),
     ]);
     if (changed.size > 0) this.#changed.emit(changed);
   }
@@ -206,31 +196,20 @@ export class DeviceCatalog {
     return index;
   }
 
-  /** A node's new name can be verified before its sensor's, and no rule may lack the sensor in between. */
-  #readNodesAfter(before: ReadonlyMap<string, DeviceInfo>): ReadonlyMap<string, DeviceInfo> {
-    const { deviceNames, membership } = this.#components;
-    const kept = deviceNames?.hasUnaccepted() === true ? [...before] : [];
-    return new Map([...kept.filter(([, { node }]) => membership.all().includes(node)), ...this.#readNodes()]);
-  }
-
   /** A node without a name has not reached the roster yet. After a split, a name can belong to two, and one that is up gets it. */
-  #readNodes(newNameOf?: (node: NodeId) => string | undefined): ReadonlyMap<string, DeviceInfo> {
-    const { deviceNames, membership, names } = this.#components;
+  #readNodes(): ReadonlyMap<string, DeviceInfo> {
+    const { membership, names } = this.#components;
+    const taken = this.all();
     const rankOf = (id: NodeId) => Number(isGone(membership, id));
     const nodes = membership
       .all()
-      .map((id) => ({ id, name: newNameOf?.(id) ?? membership.nameOf(id) }))
+      .map((id) => ({ id, name: membership.nameOf(id) }))
       .filter(({ id, name }) => name !== id)
       .sort(
         (one, other) =>
           compare(one.name, other.name) || rankOf(one.id) - rankOf(other.id) || compare(one.id, other.id),
       );
-    return nodeSensors({
-      devices: this.all(),
-      names,
-      nodes,
-      signed: deviceNames?.nodeSensors() ?? new Map(),
-    });
+    return nodeDevicesOf(nodes, (name) => taken.has(name) || names.nameOf(name) !== name);
   }
 
   #entriesOf(node: NodeId): readonly CatalogEntry[] {

@@ -46,7 +46,7 @@ export interface DevicesFeature extends Feature {
   readonly forTemplates: () => Promise<TemplateDevices>;
   readonly refusalOfName: DeviceNamesPorts["refusalOfName"];
   /** See `api/node-names.ts`. */
-  readonly keepNodeSensor: DevicesApi["edits"]["keepNodeSensor"];
+  readonly prepareNodeRename: DevicesApi["edits"]["prepareNodeRename"];
 }
 
 /** Named switches, inputs and sensors. Most of the code is loaded on first use, and nothing runs until a device exists. */
@@ -89,8 +89,8 @@ export function devicesFeature(
       const { TemplateDevices } = await import("./template-instances.ts");
       return new TemplateDevices({ ...context, ...ports, catalog, local: () => local.load() });
     },
-    refusalOfName: (record) => refusalOfName({ ...context, ...ports, catalog }, record),
-    keepNodeSensor: async (rename, call) => (await api.load()).edits.keepNodeSensor(rename, call),
+    refusalOfName: (id, name) => refusalOfName({ ...context, ...ports, catalog }, id, name),
+    prepareNodeRename: async (node, call) => (await api.load()).edits.prepareNodeRename(node, call),
     acceptKeyedReport: urls.accept,
     procedures: [
       ...publicProcedures(api),
@@ -161,7 +161,6 @@ function createParts(
   const { network } = context;
   const catalog: DeviceCatalog = new DeviceCatalog({
     ...context,
-    deviceNames: ports.deviceNames,
     ownRecords: () => ownDevices?.listed() ?? [],
     overlay: (node, published) => changes.overlay(node, published),
   });

@@ -4,6 +4,7 @@ import type {
   DeviceNames,
   DeviceUse,
   MeshAlarms,
+  Renaming,
   Sensors,
 } from "@pi-controller/device-model";
 import type { FeatureContext, MeshContext } from "@pi-controller/feature";
@@ -201,10 +202,11 @@ export interface DeviceRules {
   references(): readonly RuleReferences[];
   /** The enabled blocks of all nodes, with their pending changes. @param removedNode adds those that were waiting for it */
   blocks(removedNode?: NodeId): readonly BlockingRule[];
-  /** Saves again, as the caller, the rules that now need other nodes. @returns a warning for each failure */
+  /** Saves again, as the caller, the rules that now need other nodes or the new name. @returns a warning for each failure */
   follow(
     change: {
       readonly devices: readonly string[];
+      readonly renaming?: Renaming;
       readonly removedNode?: NodeId | undefined;
       readonly absentNodes?: readonly NodeId[];
     },
@@ -214,13 +216,21 @@ export interface DeviceRules {
   catchUp(): Promise<void>;
 }
 
+/** Roles, API tokens and views, which refer to a node's sensor by the node's name. */
+export interface NameReferences {
+  /** Saves the views as the caller. Never rejects. @returns a warning for each view that keeps the old name */
+  views(renaming: Renaming, call: CallContext): Promise<string[]>;
+  /** Which of the three name a device. */
+  using(name: string): { readonly roles: boolean; readonly tokens: boolean; readonly views: boolean };
+}
+
 export interface DevicesPorts {
   /** Without it, devices cannot be renamed. */
   readonly deviceNames?: EditableNames;
-  /** Without it, rules stay as they are when a device is moved. */
+  /** Without it, rules stay as they are when a device is moved, or a node is renamed. */
   readonly rules?: DeviceRules;
-  /** Whether any role, API token or view names the device with this id. */
-  readonly otherUses?: (id: string) => Readonly<Record<"roles" | "tokens" | "views", boolean>>;
+  /** Without it, views keep a node's old name. */
+  readonly renameIn?: NameReferences;
   /** Without it, no device can be on MQTT. */
   readonly broker?: (use: BrokerUse) => Promise<DeviceBroker>;
   /** Without it, sensors cannot have a report URL. */

@@ -14,8 +14,8 @@ export interface NamesContext
   extends ResourceContext,
     Pick<MeshContext<typeof manifest>, "events" | "roster"> {}
 
-/** Runs before a node is renamed, also in a dry run, and throws to prevent that. */
-export type PrepareRename = (node: NodeId, name: string, call: CallContext) => Promise<void>;
+/** Runs before a node is renamed, and throws to prevent that. @returns a function that updates whatever uses the old name */
+export type PrepareRename = (node: NodeId, call: CallContext) => Promise<() => Promise<void>>;
 
 /** What is known of a node's labels. All values are in Kubernetes syntax. */
 export interface NodeLabels {
@@ -34,6 +34,8 @@ export class NodeNames {
 
   constructor(context: NamesContext, prepareRename?: PrepareRename) {
     const { events, nodes, roster } = context;
+    // The store makes one edit at a time.
+    let followRename: (() => Promise<void>) | undefined;
     this.#context = context;
     this.store = new ResourceStore<NodeNaming>(context, nodeNaming, {
       parts: { fields: ["name", "displayName"], maps: ["labels"] },
@@ -43,9 +45,9 @@ export class NodeNames {
       },
       async check(spec, before, call) {
         roster.get(spec.id);
-        if (spec.name === undefined || spec.name === before?.name) return spec;
-        roster.requireFreeName(spec.name, spec.id);
-        await prepareRename?.(spec.id, spec.name, call);
+        const isRenamed = spec.name !== before?.name;
+        if (isRenamed) roster.requireFreeName(spec.name, spec.id);
+        followRename = isRenamed ? await prepareRename?.(spec.id, call) : undefined;
         return spec;
       },
       async afterEdit({ after, before, name: node }, { correlationId }) {
@@ -53,6 +55,7 @@ export class NodeNames {
         const changed = fields.filter((field) => !isDeepStrictEqual(before?.[field], after?.[field]));
         const data = { name: roster.get(node).value.name, changed };
         if (changed.length > 0) events.emit("cluster.node.updated", { node, data, correlationId });
+        await followRename?.();
       },
       // Unlike `nodes`, the roster also has the machines that run no peer.
       file: { names: () => roster.all().map(({ id }) => id) },

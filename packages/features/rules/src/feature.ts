@@ -9,7 +9,7 @@ import { backgroundService, type Unsubscribe } from "@pi-controller/runtime";
 import type { NodeId } from "@pi-controller/schema";
 import { rulesBackupPart } from "./backup-part.ts";
 import { blocksOf, devicesOf, neededInputsOf, outputsOf, usesOf } from "./contract/index.ts";
-import type { DeviceMove } from "./follow-moves.ts";
+import type { DeviceChange } from "./follow-devices.ts";
 import type { manifest } from "./manifest.ts";
 import { meshAlarms } from "./mesh-alarms.ts";
 import { signedWithdrawals } from "./migrations/withdrawals.ts";
@@ -42,8 +42,8 @@ export interface RulesFeature extends Feature {
   ): { readonly name: string; readonly targets: string[]; readonly needs: string[] }[];
   /** For each copy of a rule, with its pending change: the devices that it names, and the outputs that it needs on its node. */
   references(): { readonly node: NodeId; readonly devices: string[]; readonly outputs: readonly string[] }[];
-  /** See `followMove`. */
-  follow(change: DeviceMove, call: CallContext): Promise<string[]>;
+  /** See `followDevices`. */
+  follow(change: DeviceChange, call: CallContext): Promise<string[]>;
   /** Resolves once this node has tried the changes of rules that it has now. Never rejects. */
   catchUp(): Promise<void>;
   /** See `verifyMandate`. */
@@ -176,8 +176,8 @@ function partsOfChanges(
       ),
     async follow(change, call) {
       if (changes.intended().length === 0 && change.removedNode === undefined) return [];
-      const { followMove } = await import("./follow-moves.ts");
-      return followMove({ ...components, changes }, change, call);
+      const { followDevices } = await import("./follow-devices.ts");
+      return followDevices({ ...components, changes }, change, call);
     },
     async mandate(request) {
       const { verifyMandate } = await import("./power-mandate.ts");

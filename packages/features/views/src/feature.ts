@@ -16,7 +16,7 @@ export interface ViewsPorts {
   readonly keyOfCode: (code: string) => string | undefined;
 }
 
-export interface ViewsFeature extends Feature, Pick<Views, "forgetDevice"> {
+export interface ViewsFeature extends Feature, Pick<Views, "forgetDevice" | "renameDevice"> {
   readonly findTablet: FindTablet;
   /** Reports changes of tablets' rights. */
   readonly observeTablets: (listener: () => void) => Unsubscribe;
@@ -67,6 +67,7 @@ export function viewsFeature(context: TabletsContext, { deviceOf, keyOfCode }: V
     },
     findTablet: async (keyHash) => () => tablets.identify(keyHash),
     observeTablets: (listener) => changed.on(listener),
+    renameDevice: (renaming, call) => views.renameDevice(renaming, call),
     showsDevice: (name) => views.withDevice(name).length > 0,
     forgetDevice: (name) => views.forgetDevice(name),
   } satisfies ViewsFeature);

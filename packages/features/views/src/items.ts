@@ -1,4 +1,5 @@
 // Part of the page's first load, so it imports only types.
+import type { Renaming } from "@pi-controller/device-model";
 import type { ItemFields, ViewItem } from "./contract/index.ts";
 
 export function longForm(item: ViewItem): ItemFields {
@@ -39,5 +40,18 @@ export function filterItems(
       return device === undefined || keeps(device, channelOfTile(longForm(item))) ? [item] : [];
     const lines = chart.filter((line) => keeps(parseLine(line).device, parseLine(line).channel));
     return lines.length === 0 ? [] : [{ ...longForm(item), chart: lines }];
+  });
+}
+
+export function renameInItems(items: readonly ViewItem[], { from, to }: Renaming): ViewItem[] {
+  const rename = (line: string) => (parseLine(line).device === from ? to + line.slice(from.length) : line);
+  return items.map((item) => {
+    if (typeof item === "string") return rename(item);
+    const { chart, device } = item;
+    return {
+      ...item,
+      ...(device !== undefined && { device: rename(device) }),
+      ...(chart && { chart: chart.map(rename) }),
+    };
   });
 }

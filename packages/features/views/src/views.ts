@@ -1,11 +1,13 @@
+import type { Renaming } from "@pi-controller/device-model";
 import { defineCollection } from "@pi-controller/document";
 import { type ResourceContext, ResourceStore, type Stored } from "@pi-controller/feature/resources";
-import type { Requester } from "@pi-controller/procedures";
+import type { CallContext, Requester } from "@pi-controller/procedures";
+import { errorMessage } from "@pi-controller/runtime";
 import { dnsLabelSchema, MeshError, problemText } from "@pi-controller/schema";
 import * as z from "zod";
 import { type DeviceLookup, missingText, rightsToSave, viewProblems } from "./checks.ts";
-import { type View, type ViewSpec, views } from "./contract/index.ts";
-import { filterItems, shownDevices } from "./items.ts";
+import { setView, type View, type ViewSpec, views } from "./contract/index.ts";
+import { filterItems, renameInItems, shownDevices } from "./items.ts";
 import { formerViews } from "./migrations/index.ts";
 
 /** Devices that were deleted after a version of a view was saved, by `VIEW/DEVICE`. They only take away, so they are not signed. */
@@ -41,6 +43,19 @@ export class Views {
   /** The views that show a device. */
   withDevice(device: string): Stored<ViewSpec>[] {
     return this.store.all().filter(({ spec }) => shownDevices(spec.items).includes(device));
+  }
+
+  /** Saves, as the caller, each view that shows the device. @returns a warning for each that could not be saved */
+  async renameDevice(renaming: Renaming, call: CallContext): Promise<string[]> {
+    const warnings: string[] = [];
+    for (const { name, spec } of this.withDevice(renaming.from)) {
+      await this.#context.calls
+        .call(setView, { ...spec, items: renameInItems(spec.items, renaming) }, call)
+        .catch((error: unknown) =>
+          warnings.push(`Add the device to the view ${name} again: ${errorMessage(error)}`),
+        );
+    }
+    return warnings;
   }
 
   /** Takes a deleted device out of all views, so that no wall tablet inherits a later device of that name. */

@@ -6,7 +6,6 @@ import { errorMessage } from "@pi-controller/runtime";
 import { MeshError } from "@pi-controller/schema";
 import type { LostNodes } from "../lost-nodes.ts";
 import type { manifest } from "../manifest.ts";
-import type { BackupsPorts } from "../modules.ts";
 import type { RestoreFinisherComponents } from "../pending-restore.ts";
 import type { TrialOutcome, UnattendedRestore } from "../ports.ts";
 import { type RestoreContent, restoreContentFormat } from "../restoring/content.ts";
@@ -15,7 +14,6 @@ import { verdictOf } from "./verdict.ts";
 
 interface Components
   extends Pick<FeatureContext<typeof manifest>, "nodes" | "roster" | "state">,
-    Pick<BackupsPorts, "sensorIdsOf">,
     Omit<TryPartsComponents, "waitingParts"> {
   readonly lostNodes: Pick<LostNodes, "all" | "partsOf">;
   readonly unattended: UnattendedRestore;
@@ -65,5 +63,8 @@ async function outcomeOf(components: Components, content: RestoreContent | undef
     isTrial: true,
     mustBeWhole: true,
   });
-  return verdictOf(findings, components.sensorIdsOf(lost.map(({ name }) => name)));
+  return verdictOf(
+    findings,
+    lost.map(({ name }) => name),
+  );
 }

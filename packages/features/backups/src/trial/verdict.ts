@@ -19,7 +19,7 @@ export interface Finding {
 /**
  * A trial passes if each finding is due to a limit of backups or of the temporary peer. Its outcome then names those objects.
  *
- * @param lostNodes the ids of the saved nodes' sensors
+ * @param lostNodes the names of the saved nodes
  */
 export function verdictOf(findings: readonly Finding[], lostNodes: readonly string[] = []): TrialOutcome {
   const untried = new Set(

@@ -4,15 +4,16 @@ import { MeshError, type NodeId } from "@pi-controller/schema";
 import { moveAmong, type OpenChanges, renameAmong } from "../changes/open-changes.ts";
 import type { Device } from "../contract/index.ts";
 import { demandEffects } from "../demand-effects.ts";
+import { checkBlocks } from "./check-blocks.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
+import { followName } from "./follow-name.ts";
 import { moveDevice } from "./move.ts";
-import { resourcesUsing } from "./node-names.ts";
 
 /**
  * Cancelling needs the same rights as an edit that undoes the change.
  *
- * @returns the warnings from moving the device back
+ * @returns the warnings from moving or renaming the device back
  * @throws MeshError as `devices.cancel`
  */
 export async function cancelChange(
@@ -51,29 +52,25 @@ async function cancelInPlace(
   open: OpenChanges,
   call: CallContext,
 ): Promise<string[]> {
-  const { catalog, changeEditor, names } = components;
+  const { changeEditor } = components;
   checkCancellation(components, open, call);
-  const [rename, { parts, published }] = [renameAmong(open), open];
+  const [rename, { published }] = [renameAmong(open), open];
   if (rename === undefined || published?.id !== rename.id)
     return changeEditor.cancel(open, call).then(() => []);
-  // An earlier release has saved this rename, and has given the new id to all that refers to the device.
-  const name = names.nameOf(rename.name);
-  if (parts.length > 1) {
-    await changeEditor.cancel(open, call, ({ change }) => change.part !== "name");
-    return [`The new name ${name} is still pending`];
-  }
-  const users = resourcesUsing(components, rename.name);
-  if (users.length > 0)
+  // An earlier release has saved this rename, and has given the new name to all that refers to the device.
+  const [from, to] = [rename.name, published.name];
+  if (components.catalog.entries().some(({ record }) => record.name === to && record.id !== published.id))
     throw new MeshError(
       "FAILED_PRECONDITION",
-      `These already use the name ${name}: ${users.join(", ")}. Rename the device back instead, or take ${name} out of them first`,
+      `Another device is now called ${to}. Delete that device first`,
     );
-  if (catalog.entries().some(({ record }) => record.name === published.name && record.id !== published.id))
-    throw new MeshError(
-      "FAILED_PRECONDITION",
-      `Another device is now called ${published.name}. Delete that device first`,
-    );
-  return changeEditor.cancel(open, call).then(() => []);
+  checkBlocks(components, from);
+  await changeEditor.cancel(open, call, ({ change }) => change.part === "name");
+  const warnings = await followName(components, { from, to }, call);
+  const { roles, tokens } = components.renameIn?.using(from) ?? {};
+  if (roles === true || tokens === true) warnings.push(`Replace ${from} with ${to} in roles and API tokens`);
+  if (open.parts.length > 1) warnings.push(`The other changes of ${to} are still pending`);
+  return warnings;
 }
 
 function checkCancellation(

@@ -1,5 +1,5 @@
 // Takes one device from its node to another, with its protection, total and values.
-import { type DeviceState, hasRunningTotal, nameOf, withFormulaInputs } from "@pi-controller/device-model";
+import { type DeviceState, hasRunningTotal, nameOf } from "@pi-controller/device-model";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { MeshError, type NodeId } from "@pi-controller/schema";
 import type { CatalogEntry } from "../catalog.ts";
@@ -11,6 +11,7 @@ import { ownCountOf } from "../kinds/counter.ts";
 import { type Arrival, type StoredProtection, withFormerPlace } from "../records.ts";
 import { savedBlocksOn } from "../saved-blocks.ts";
 import { UNIT_PROBLEM_PREFIX, UNKNOWN } from "../states.ts";
+import { checkBlocks } from "./check-blocks.ts";
 import type { EditComponents } from "./components.ts";
 import { checkSave } from "./pending.ts";
 import { checkRemoval } from "./removal.ts";
@@ -44,7 +45,7 @@ export async function carry(
   demand(call.requester, { verb: "delete", resource: "devices", name });
   checkRemoval(current);
   const open = changes.openAt({ name, node: current.node });
-  if (open !== undefined) checkPendingRename(nameOf(current.info), open);
+  if (open !== undefined && renameAmong(open) !== undefined) throw hasPendingRename(open);
   const waiting = open && moveAmong(open);
   const state = membership.all().includes(current.node) ? await lookup.stateOf(current) : UNKNOWN;
   const move =
@@ -70,24 +71,10 @@ export async function carry(
   return { protection, former: { settings, state }, warnings };
 }
 
-/** Only an earlier release saves a rename. Other changes are then stored under the old id, so a move would not replace them. */
-function checkPendingRename(name: string, open: OpenChanges): void {
-  if (
-    renameAmong(open) === undefined ||
-    (open.parts.length === 1 && open.parts[0].status.state === "pending")
-  )
-    return;
-  const message = `${name} has changes that its node has not applied. Cancel them with pictl devices cancel ${name}`;
-  throw new MeshError("FAILED_PRECONDITION", message);
-}
-
-/** Rules lack a device while it waits for its new node. @throws MeshError FAILED_PRECONDITION if a block would end for that time */
-function checkBlocks({ catalog, rules }: EditComponents, name: string): void {
-  const infoOf = (device: string) => catalog.find(device)?.info;
-  const rule = rules?.blocks().find(({ needs }) => withFormulaInputs(needs, infoOf).includes(name));
-  if (rule === undefined) return;
-  const message = `The rule ${rule.name} would stop blocking in the meantime. Remove its whileUnknown: allow first`;
-  throw new MeshError("FAILED_PRECONDITION", message, { manual: "guides/protections" });
+/** Only an earlier release saves one. The device's history is still known under its old name. */
+function hasPendingRename({ name }: OpenChanges): MeshError {
+  const advice = `Cancel that with pictl devices cancel ${name}, move the device, and then rename it`;
+  return new MeshError("FAILED_PRECONDITION", `${name} has a pending rename. ${advice}`);
 }
 
 function belongingsOf(
@@ -152,7 +139,7 @@ function protectionOf(
 }
 
 function arrivalOf(
-  { catalog, now }: EditComponents,
+  { now }: EditComponents,
   current: CatalogEntry,
   destination: Destination,
   state: DeviceState,
@@ -164,12 +151,7 @@ function arrivalOf(
     : undefined;
   const isSameMeter = record.settings.kind === "counter" ? count !== undefined : destination.keepsTotal;
   const unit = record.channels.find(({ type }) => type === "total")?.unit;
-  const left = { node, untilMs: now() };
-  // With a pending rename, its history has either id by the time that it is fetched.
-  const held = catalog.publishedWithId({ id: record.id, node }) ?? record;
-  const renamed =
-    held.name === record.name ? record : { ...record, formerPlaces: withFormerPlace(held, left) };
-  const formerPlaces = withFormerPlace(renamed, left);
+  const formerPlaces = withFormerPlace(record, { node, untilMs: now() });
   const arrival = { id: record.id, formerPlaces, isSetByRule: isSetByRule(state) };
   return isSameMeter && unit !== undefined
     ? { ...arrival, total: { count, consumed, today, unit } }

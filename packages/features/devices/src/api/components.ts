@@ -11,7 +11,7 @@ export interface EditComponents
       | "commands"
       | "deviceNames"
       | "endGrants"
-      | "otherUses"
+      | "renameIn"
       | "reservationsOf"
       | "rules"
       | "ruleUses"

@@ -109,7 +109,7 @@ export class DeviceFeed {
     const alarms = this.#components.alarms.byDevice();
     const list = this.#fingerprintOf(devices, [
       ...names.map((name) => [alarms.get(name), links.get(name)]),
-      ...nodes.map(({ displayName, name, node, renamedTo }) => [name, node, displayName, renamedTo]),
+      ...nodes.map(({ name, node }) => [name, node]),
     ]);
     const next = `${list}.${names.reduce((latest, name) => Math.max(latest, versionOf(name)), 0)}`;
     const [seenList, seenVersion] = cursor.split(".");

@@ -12,7 +12,6 @@ import { createAtOwner, type OwnedDevice, updateAtOwner } from "../owner-procedu
 import { updatedSettings } from "../settings-update.ts";
 import { prepareCommand } from "./command-signing.ts";
 import type { EditComponents } from "./components.ts";
-import type { NodeRename } from "./node-names.ts";
 import type { Wanted } from "./pending.ts";
 import { checkRemoval, removeDevice, requireNodeUp, undoCreation } from "./removal.ts";
 import { renameDevice } from "./rename.ts";
@@ -60,9 +59,9 @@ export class DeviceEdits {
     return { ...shown, ...(warnings.length > 0 && { warnings }) };
   }
 
-  async keepNodeSensor(rename: NodeRename, call: CallContext): Promise<void> {
-    const { keepNodeSensor } = await import("./node-names.ts");
-    return keepNodeSensor(this.#components, rename, call);
+  async prepareNodeRename(node: NodeId, call: CallContext): Promise<() => Promise<void>> {
+    const { prepareNodeRename } = await import("./node-names.ts");
+    return prepareNodeRename(this.#components, node, call);
   }
 
   async update(request: InputOf<"updateDevice">, call: CallContext): Promise<contract.Device> {

@@ -1,55 +1,67 @@
-// A node's sensor has the node's name, and yields it to an added device. See "Names" in the README.
-import { nameOf } from "@pi-controller/device-model";
-import type { CallContext } from "@pi-controller/procedures";
-import type { NodeId } from "@pi-controller/schema";
+// Rules, formulas and views read a node by its sensor's name, which changes with the node's name, and yields to an added device.
+import { type CallContext, demand } from "@pi-controller/procedures";
+import { sleep } from "@pi-controller/runtime";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { refersTo } from "../references.ts";
+import { checkBlocks } from "./check-blocks.ts";
 import type { EditComponents } from "./components.ts";
+import { followName } from "./follow-name.ts";
 
-export interface NodeRename {
-  readonly node: NodeId;
-  readonly name: string;
-  /** Whether a node had the name whose rules may yet be restored. */
-  readonly isOfLostNode: boolean;
-}
+/** A rule's node refuses the new name until that has reached it. */
+const RETRY_DELAYS_MS = [500, 2_000];
 
 /**
- * Lets a node's sensor keep its id under the name that the node is about to get. A sensor that nothing has read needs no record,
- * and gets the id that the new name stands for.
+ * Checks that the caller can give a node's new name to everything that reads the node.
  *
- * @throws MeshError as `devices.rename`
+ * @returns a function that does so, once the node has been renamed. A rule or formula that cannot be saved reports its missing input
+ * @throws MeshError PERMISSION_DENIED; FAILED_PRECONDITION if a role or token has the name, or a block would end meanwhile
  */
-export async function keepNodeSensor(
+export function prepareNodeRename(
   components: EditComponents,
-  { isOfLostNode, name, node }: NodeRename,
+  node: NodeId,
   call: CallContext,
-): Promise<void> {
-  const { catalog, deviceNames } = components;
-  const isRead = (id: string) =>
-    deviceNames?.nodeSensors().has(id) || resourcesUsing(components, id).length > 0;
-  const own = [...catalog.nodeDevices().values()].find((info) => info.node === node && isRead(info.name));
-  if (own === undefined) return;
-  const [next = own] = catalog.nodeDevicesIfNamed(node, name);
-  // Two ids cannot have one name. So if both are read, the node's sensor keeps its old name, and the node has two.
-  const shown = isOfLostNode || isRead(next.name) ? own : next;
-  await deviceNames?.rename({ device: own.name, name: nameOf(shown), node }, call);
+): () => Promise<void> {
+  const from = sensorNameOf(components, node);
+  const users = from === undefined ? [] : resourcesUsing(components, from);
+  if (from === undefined || users.length === 0) return async () => {};
+  if (users.includes("roles") || users.includes("tokens"))
+    throw new MeshError(
+      "FAILED_PRECONDITION",
+      `A family member, role or API token has access to ${from} as a device. Remove that access before you rename the node, or change only its display name`,
+    );
+  for (const resource of users) demand(call.requester, { verb: "update", resource });
+  checkBlocks(components, from);
+  // The revision that the caller expects is the node's.
+  const nested = { ...call, ifMatch: undefined, tell: () => {} };
+  return async () => {
+    const { clock, logger } = components;
+    const to = sensorNameOf(components, node);
+    if (to === undefined || to === from) return;
+    const follow = (): Promise<string[]> => followName(components, { from, to }, nested);
+    let warnings = await follow();
+    for (const delayMs of RETRY_DELAYS_MS)
+      if (warnings.length > 0) warnings = await sleep(clock, delayMs).then(follow);
+    if (warnings.length > 0) logger.warn({ node, warnings }, "Not everything has followed a renamed node");
+  };
 }
 
-/** Warns if a new device has taken the id of this node's sensor, and that id is in use. */
-export function takenNameWarnings(components: EditComponents, id: string, node: NodeId): string[] {
-  const { catalog, names } = components;
-  const users = resourcesUsing(components, id);
-  const sensor = [...catalog.nodeDevices().values()].find((info) => info.node === node);
-  if (users.length === 0 || sensor === undefined) return [];
-  const advice = `Where they should read the node, write ${nameOf(sensor)}`;
-  return [`${names.nameOf(id)} is also a node. These now use the new device: ${users.join(", ")}. ${advice}`];
+/** Warns if a new device has taken the name of this node's sensor, and that name is in use. */
+export function takenNameWarnings(components: EditComponents, name: string, node: NodeId): string[] {
+  const users = resourcesUsing(components, name);
+  if (users.length === 0) return [];
+  const advice = `Where they should read the node, write ${sensorNameOf(components, node)}`;
+  return [`${name} is also a node. These now use the new device: ${users.join(", ")}. ${advice}`];
 }
 
-/** Such as `rules` and `views`. */
-export function resourcesUsing({ catalog, otherUses, rules }: EditComponents, id: string): string[] {
+function sensorNameOf({ catalog }: EditComponents, node: NodeId): string | undefined {
+  return [...catalog.nodeDevices().values()].find((info) => info.node === node)?.name;
+}
+
+function resourcesUsing({ catalog, renameIn, rules }: EditComponents, name: string): string[] {
   const uses = {
-    devices: catalog.entries().some(({ record }) => refersTo(record.settings, id)),
-    rules: rules?.references().some(({ devices }) => devices.includes(id)),
-    ...otherUses?.(id),
+    devices: catalog.entries().some(({ record }) => refersTo(record.settings, name)),
+    rules: rules?.references().some(({ devices }) => devices.includes(name)),
+    ...renameIn?.using(name),
   };
   return Object.entries(uses).flatMap(([resource, isUsing]) => (isUsing === true ? resource : []));
 }

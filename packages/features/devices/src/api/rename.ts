@@ -20,7 +20,8 @@ export async function renameDevice(
     const message = `Several nodes have a device called ${from}. Delete all but one first`;
     throw new MeshError("FAILED_PRECONDITION", message);
   }
-  await deviceNames.rename({ device: id, name: newName }, call);
+  // The revision of the name's record is not the device's.
+  await deviceNames.rename(id, newName, { ...call, ifMatch: undefined, tell: () => {} });
   const data = { name: newName, from, by: call.requester.userName };
   events.emit("devices.device.renamed", { node: before.node, data });
   const device = catalog.find(id) ?? before;

@@ -16,7 +16,7 @@ import type { PendingMove } from "./pending-move.ts";
 import { type Change, type Departure, keyOf, MAX_REPLACED } from "./resource.ts";
 
 interface Components extends Pick<DevicesContext, "logger" | "membership" | "names"> {
-  readonly catalog: Pick<DeviceCatalog, "entries" | "publishedAt" | "publishedWithId">;
+  readonly catalog: Pick<DeviceCatalog, "entries" | "publishedAt">;
   readonly changes: DeviceChanges;
 }
 
@@ -205,8 +205,7 @@ export class ChangeEditor {
     const { catalog, changes } = this.#components;
     const earlier = changes.byNode.at({ id: "", name, node, part });
     const draft = { name, node, part, replaces: this.#replacedBy(earlier, fingerprintOf(seen, part)) };
-    const published =
-      catalog.publishedAt({ name, node }) ?? (seen && catalog.publishedWithId({ id: seen.id, node }));
+    const published = catalog.publishedAt({ name, node });
     const labelsSeen = fingerprintOf(published, "labels");
     if (wanted === undefined) return { ...draft, id: seen?.id ?? earlier?.id ?? "", text: null, labelsSeen };
     const { channels, id, intervalSeconds, resource, settings } = wanted;

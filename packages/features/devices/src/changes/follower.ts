@@ -18,7 +18,6 @@ import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import type { DeviceRecord } from "../records.ts";
 import {
   ABSENT,
-  actionOf,
   fingerprintOf,
   isReturn,
   isSatisfied,
@@ -211,9 +210,7 @@ export class Follower {
     const change = held()?.id === id && move === last?.move ? { ...share, move: undefined } : share;
     const before = fingerprintOf(held(), part);
     const lostLabels = labelsLostBy(change, held());
-    // The changes from before a pending rename are resources of their own, so a move does not replace them.
-    const hasLeft = actionOf(change) === "update" && held()?.id !== id && isDeleted();
-    if (!hasLeft && !isSatisfied(change, held())) await this.#carryOut(change, held(), devices.editor, last);
+    if (!isSatisfied(change, held())) await this.#carryOut(change, held(), devices.editor, last);
     return { before, after: fingerprintOf(held(), part), move, lostLabels };
   }
 

@@ -13,8 +13,7 @@ async function meshWith(deviceIds: readonly string[] = []) {
   });
   await mesh.add("a", "b");
   const feature = mesh.peer("a").features.names;
-  const rename = (id: string, name: string) =>
-    mesh.run(feature.names.rename({ device: id, name }, mesh.caller()));
+  const rename = (id: string, name: string) => mesh.run(feature.names.rename(id, name, mesh.caller()));
   return { mesh, feature, rename };
 }
 

@@ -3,7 +3,7 @@ import type { Feature } from "@pi-controller/feature";
 import { type ResourceContext, ResourceStore, withResources } from "@pi-controller/feature/resources";
 import type { CallContext } from "@pi-controller/procedures";
 import { defineResource } from "@pi-controller/procedures/resource";
-import { dnsLabelSchema, MeshError, type NodeId, nodeIdSchema } from "@pi-controller/schema";
+import { dnsLabelSchema, MeshError } from "@pi-controller/schema";
 import * as z from "zod";
 import { type NameRecord, type NameTable, nameTable } from "./table.ts";
 
@@ -17,12 +17,7 @@ export const deviceNames = defineResource({
   kind: "device-names",
   noun: "device name",
   limit: 2_000,
-  spec: z.strictObject({
-    device: dnsLabelSchema,
-    name: dnsLabelSchema,
-    rank: z.int().min(1).optional(),
-    node: nodeIdSchema.optional(),
-  }),
+  spec: z.strictObject({ device: dnsLabelSchema, name: dnsLabelSchema, rank: z.int().min(1).optional() }),
   key: ["device"],
   page: "devices",
   verbs: [],
@@ -36,16 +31,12 @@ export const deviceNames = defineResource({
 
 export interface EditableNames extends DeviceNames {
   /** @throws MeshError as `devices.rename` */
-  rename(record: Omit<NameRecord, "rank">, call: CallContext): Promise<void>;
-  /** The node of each sensor that has a record, by the sensor's id. That node may have left. */
-  nodeSensors(this: void): ReadonlyMap<string, NodeId>;
-  /** Whether a record has arrived that this node has not accepted. */
-  hasUnaccepted(): boolean;
+  rename(id: string, name: string, call: CallContext): Promise<void>;
 }
 
 export interface DeviceNamesPorts {
-  /** Why the device cannot have that name. */
-  readonly refusalOfName: (record: NameRecord) => MeshError | undefined;
+  /** Why the device with this id cannot have a name. */
+  readonly refusalOfName: (id: string, name: string) => MeshError | undefined;
   /** The ids of the devices that exist. */
   readonly deviceIds: () => readonly string[];
 }
@@ -69,13 +60,11 @@ export function deviceNamesFeature(
     checkDeletion,
     // A recovery brings back all names of one moment, which cannot clash once they are all there.
     restorable: (record, backup) =>
-      (backup?.occasion === undefined && refusalOfName(record)?.message) || record,
+      (backup?.occasion === undefined && refusalOfName(record.device, record.name)?.message) || record,
     describe: ({ device, name }) => `Renaming of the device ${device} to ${name}`,
     backup: { shownNameOf: (id) => read().table.nameOf(id), stepTitle: "Restore the name of" },
   });
-  let current:
-    | { readonly table: NameTable; readonly hasAny: boolean; readonly sensors: ReadonlyMap<string, NodeId> }
-    | undefined;
+  let current: { readonly table: NameTable; readonly hasAny: boolean } | undefined;
   store.observe(() => {
     current = undefined;
   });
@@ -85,21 +74,16 @@ export function deviceNamesFeature(
   }
 
   function read(): NonNullable<typeof current> {
-    current ??= {
-      table: nameTable(records()),
-      hasAny: records().length > 0,
-      sensors: new Map(records().flatMap(({ device, node }) => (node === undefined ? [] : [[device, node]]))),
-    };
+    current ??= { table: nameTable(records()), hasAny: records().length > 0 };
     return current;
   }
 
-  function admit({ rank: _rank, ...record }: NameRecord): NameRecord {
-    const { device, name } = record;
-    const refusal = refusalOfName(record);
+  function admit({ device, name }: NameRecord): NameRecord {
+    const refusal = refusalOfName(device, name);
     if (refusal !== undefined) throw refusal;
     const rivals = records().filter((other) => other.name === name && other.device !== device);
-    if (rivals.length === 0) return record;
-    return { ...record, rank: Math.max(...rivals.map(({ rank = 0 }) => rank)) + 1 };
+    if (rivals.length === 0) return { device, name };
+    return { device, name, rank: Math.max(...rivals.map(({ rank = 0 }) => rank)) + 1 };
   }
 
   /** Only a review deletes a record. That takes one rename back, and must not hand a name from one device to another. */
@@ -112,9 +96,7 @@ export function deviceNamesFeature(
         "FAILED_PRECONDITION",
         `Without this rename, the device ${before.nameOf(other)} would lose its name. Keep it, and rename the devices as they should be`,
       );
-    const refusal = affected.includes(device)
-      ? refusalOfName({ device, name: after.nameOf(device) })
-      : undefined;
+    const refusal = affected.includes(device) ? refusalOfName(device, after.nameOf(device)) : undefined;
     if (refusal !== undefined) throw refusal;
   }
 
@@ -128,10 +110,7 @@ export function deviceNamesFeature(
       nameOf: (id) => read().table.nameOf(id),
       hasAny: () => read().hasAny,
       observe: (listener) => store.observe(listener),
-      // The revision that the caller knows is that of the device or node.
-      rename: (record, call) => store.save(record, { ...call, ifMatch: undefined, tell: () => {} }),
-      nodeSensors: () => read().sensors,
-      hasUnaccepted: () => store.log.unaccepted().length > 0,
+      rename: (device, name, call) => store.save({ device, name }, call),
     },
   };
 }

@@ -2,22 +2,20 @@ import { MeshError } from "@pi-controller/schema";
 import type { DeviceCatalog } from "../catalog.ts";
 import type { DevicesContext, DevicesPorts } from "../ports.ts";
 import { refersTo } from "../references.ts";
-import type { NameRecord } from "./table.ts";
 
 interface Components extends Pick<DevicesContext, "membership" | "names">, Pick<DevicesPorts, "ruleUses"> {
   readonly catalog: Pick<DeviceCatalog, "entries" | "find" | "nodeDevices">;
 }
 
-/** Why the device cannot have that name. Undefined if it can. */
+/** Why the device with this id cannot have a name. Undefined if it can. */
 export function refusalOfName(
   { catalog, membership, names, ruleUses }: Components,
-  { device, name, node: ofNode }: NameRecord,
+  id: string,
+  name: string,
 ): MeshError | undefined {
   const holder = names.idOf(name);
-  if (holder === device) return undefined;
-  // A lost node's sensor passes to the node that has its name now.
-  const sensor = ofNode === undefined ? catalog.nodeDevices().get(holder) : undefined;
-  const node = (catalog.find(holder) ?? sensor)?.node;
+  if (holder === id) return undefined;
+  const node = (catalog.find(holder) ?? catalog.nodeDevices().get(holder))?.node;
   if (node !== undefined)
     return refusal(
       "ALREADY_EXISTS",

@@ -8,8 +8,6 @@ export interface NameRecord {
   readonly name: string;
   /** Of the records with one name, the highest rank has it. The others are mostly those of deleted devices. */
   readonly rank?: number | undefined;
-  /** Set if the device is the sensor of this node. */
-  readonly node?: string | undefined;
 }
 
 export type NameTable = Pick<DeviceNames, "idOf" | "nameOf">;

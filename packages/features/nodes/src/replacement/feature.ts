@@ -21,8 +21,6 @@ export interface ReplacementFeature extends Feature {
   readonly aroundRevocation: <T>(node: NodeId, call: CallContext, revoke: () => Promise<T>) => Promise<T>;
   /** Whether a node's replacement has begun, and is neither done nor dismissed. */
   readonly isBeingReplaced: (node: NodeId) => boolean;
-  /** Whether the settings of a revoked node with this name are still saved. */
-  readonly isLostNode: (name: string) => boolean;
   /** Whether this node is the new node of a replacement that is under way. */
   readonly isTakingOver: () => boolean;
 }
@@ -38,10 +36,8 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
   const problems = problemSource(context, records, (node) => service.loaded?.isCoordinating(node) === true);
   let unfinished: readonly NodeId[] = [];
   let isTakingOver = false;
-  let lostNames: readonly string[] = [];
   records.observe(({ inEffect }) => {
     unfinished = inEffect.filter(({ progress }) => progress && !isDone(progress)).map(({ node }) => node);
-    lostNames = inEffect.filter(({ progress }) => !isDone(progress)).map(({ name }) => name);
     isTakingOver = inEffect.some((each) => isUnderway(each) && each.progress?.newNode === context.nodes.self);
   });
   return {
@@ -59,7 +55,6 @@ export function replacementFeature(context: ReplacementContext, ports: Replaceme
     services: [service, records],
     signedRecords: [records],
     isBeingReplaced: (node) => unfinished.includes(node),
-    isLostNode: (name) => lostNames.includes(name),
     isTakingOver: () => isTakingOver,
     async aroundRevocation(node, call, revoke) {
       const warn = (error: unknown): undefined => {

@@ -13,7 +13,7 @@ export async function startNamingMesh() {
       nodes: nodesFeature(context, {
         events: { gaps: () => [], query: () => Promise.reject(new Error("There is no log")) },
         wear: { current: () => Promise.reject(new Error("There is no disk")) },
-        prepareRename: async (_node, name) => void renamed.push(name),
+        prepareRename: async (node) => async () => void renamed.push(context.roster.get(node).value.name),
       }),
     }),
   });
@@ -27,7 +27,7 @@ export async function startNamingMesh() {
   return {
     mesh,
     id,
-    /** The names that `prepareRename` has seen. */
+    /** The names that a rename's follow-up has seen. */
     renamed,
     settle,
     update,

@@ -1,5 +1,6 @@
-// Saves rules again after a device was moved. A rule's signed text says which node may drive which output, so only a user can change that.
+// Saves rules again after a device was moved, or has changed its id.
 import { isDeepStrictEqual } from "node:util";
+import type { Renaming } from "@pi-controller/device-model";
 import { type CallContext, demand } from "@pi-controller/procedures";
 import { errorMessage } from "@pi-controller/runtime";
 import { MeshError, type NodeId } from "@pi-controller/schema";
@@ -9,11 +10,14 @@ import { asMigrated } from "./migrations/old-copies.ts";
 import type { RuleSignaturesContext } from "./ports.ts";
 import { copiesOf, type RuleState, verifiedTextOf } from "./progress.ts";
 import { currentSpec, type PlacedRule, withoutPlacement } from "./published.ts";
+import { renameInRule } from "./renaming.ts";
 import { divide, leadOf } from "./shares.ts";
 import { genuineSpecOf } from "./verified-spec.ts";
 
-export interface DeviceMove {
+export interface DeviceChange {
+  /** By their present names. */
   readonly devices: readonly string[];
+  readonly renaming?: Renaming;
   /** Set if the devices, and so their rules, were waiting for a node that has been removed. */
   readonly removedNode?: NodeId | undefined;
   /** The nodes that the devices have yet to reach. The rules wait for those, even if they are up. */
@@ -23,24 +27,24 @@ export interface DeviceMove {
 type Components = EditorComponents & Pick<RuleSignaturesContext, "signatures">;
 
 /**
- * Saves, as the caller, each rule that now belongs on other nodes. Blocks go first.
+ * Saves, as the caller, each rule that has a device's old name, or that now belongs on other nodes. Blocks go first.
  *
  * @returns a warning for each rule that could not be saved
  */
-export async function followMove(
+export async function followDevices(
   components: Components,
-  change: DeviceMove,
+  change: DeviceChange,
   call: CallContext,
 ): Promise<string[]> {
   const { changes } = components;
-  const { devices, removedNode } = change;
+  const { devices, removedNode, renaming } = change;
   const states = () => [
     ...changes.states(),
     ...(removedNode === undefined ? [] : changes.strandedOn(removedNode)),
   ];
-  const changed = new Set(devices);
+  const changed = new Set(renaming === undefined ? devices : [renaming.from]);
   // A move that was interrupted may have taken a thermostat or sequence along, but not the rules that use its device.
-  for (const { name, intended } of changes.states())
+  for (const { name, intended } of renaming === undefined ? changes.states() : [])
     if (intended.some(({ spec }) => devicesOf(spec).some((each) => devices.includes(each))))
       changed.add(name);
   const tried = new Set<string>();
@@ -48,7 +52,9 @@ export async function followMove(
   const isDue = ({ name, intended }: RuleState) =>
     !tried.has(name) &&
     intended.some(
-      (copy) => devicesOf(copy.spec).some((device) => changed.has(device)) && isMisplaced(components, copy),
+      (copy) =>
+        devicesOf(copy.spec).some((device) => changed.has(device)) &&
+        (renaming !== undefined || isMisplaced(components, copy)),
     );
   for (let due = states().filter(isDue); due.length > 0; due = states().filter(isDue)) {
     for (const state of due.toSorted((one, other) => Number(blocks(other)) - Number(blocks(one)))) {
@@ -57,7 +63,7 @@ export async function followMove(
         warnings.push(`The rule ${state.name} did not follow: ${errorMessage(error)}`),
       );
       // A thermostat or a sequence is a device too, which has moved with its rule.
-      changed.add(state.name);
+      if (renaming === undefined) changed.add(state.name);
     }
   }
   return warnings;
@@ -76,7 +82,7 @@ function isMisplaced({ devices }: Components, { node, spec }: PlacedRule): boole
 async function saveAgain(
   components: Components,
   state: RuleState,
-  { absentNodes = [] }: DeviceMove,
+  { absentNodes = [], renaming }: DeviceChange,
   call: CallContext,
 ): Promise<void> {
   const { calls, nodes, timeZone } = components;
@@ -91,7 +97,8 @@ async function saveAgain(
     throw new MeshError("FAILED_PRECONDITION", "Nobody has signed it. Check it, and save it again");
   const running = asMigrated(signed, latest.spec, state.change !== undefined);
   const spec = withoutPlacement(currentSpec({ ...latest, spec: running }, timeZone()));
-  const request = latest.followsZone === true ? ruleInTimeZone(spec, undefined) : spec;
+  const renamed = renaming === undefined ? spec : renameInRule(spec, renaming);
+  const request = latest.followsZone === true ? ruleInTimeZone(renamed, undefined) : renamed;
   if (state.intended.every(({ node }) => !nodes.all().includes(node))) {
     await calls.call(createRule, { ...request, allowPending: true }, call);
     return;

@@ -32,7 +32,7 @@ export function about(
     right: { verb: "get", resource: "devices", name: info.name },
     family: {
       devices: withThermostats({ info, neighbours }),
-      title: `${titleOf(info)} ${familyClaim}`,
+      title: `${titleOf({ ...info, nodeName })} ${familyClaim}`,
     },
   };
 }

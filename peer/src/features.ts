@@ -84,7 +84,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     findings: mesh.problems.findings,
     downtimeOf: machine.power.downtimeOf,
     takeDown: machine.power.runForRule,
-    isBeingReplaced: security.replacement.isBeingReplaced,
+    isBeingReplaced: (node) => backups.isBeingRestored(node) || security.replacement.isBeingReplaced(node),
     isTakingOver: security.replacement.isTakingOver,
     labels: mesh.nodes.names,
   });

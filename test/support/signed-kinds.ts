@@ -100,6 +100,7 @@ export const kindsTestedElsewhere: readonly string[] = [
   "app-invitation",
   "chosen-successor",
   "device-deletion",
+  "restore-progress",
   "rule-withdrawal",
 ];
 

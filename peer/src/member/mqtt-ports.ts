@@ -1,4 +1,4 @@
-import { formerMeshNodes, isBeingRestored } from "@pi-controller/backups";
+import { formerMeshNodes } from "@pi-controller/backups";
 import { operating, seeing, setDevice } from "@pi-controller/devices/contract";
 import type { MqttPorts } from "@pi-controller/mqtt";
 import type { Member } from "./feature-context.ts";
@@ -9,13 +9,11 @@ export function mqttPorts(
   { alarms, devices, isBeingReplaced }: Required<Pick<MqttPorts, "alarms" | "devices" | "isBeingReplaced">>,
   newId: () => string,
 ): MqttPorts {
-  const isOfFormerMesh = (node: string) => formerMeshNodes(documents.mesh).includes(node);
   return {
     devices,
     alarms,
-    isOfFormerMesh,
-    isBeingReplaced: (node) =>
-      isOfFormerMesh(node) ? isBeingRestored(documents.mesh, node) : isBeingReplaced(node),
+    isOfFormerMesh: (node) => formerMeshNodes(documents.mesh).includes(node),
+    isBeingReplaced,
     seeing,
     seeingRule: (name) => ({ verb: "get", resource: "rules", name }),
     operating,

@@ -43,6 +43,7 @@ it("finds every declaration in a contract", () => {
     "deviceChanges",
     "deviceNames",
     "reportRevocations",
+    "restoreProgress",
   ];
   expect([...declared.map(({ exportedAs }) => exportedAs), ...internal].toSorted()).toEqual(
     declarations.toSorted(),

@@ -1,57 +1,26 @@
-import { generateKeyPairSync, sign } from "node:crypto";
-import type { Feature } from "@pi-controller/feature";
-import type { BackupPart } from "@pi-controller/feature/backup";
-import { waitingStep } from "@pi-controller/feature/recovery";
-import { TestMesh } from "@pi-controller/feature/testing";
+import { firstEdit } from "@pi-controller/feature/resources";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
-import { MeshError } from "@pi-controller/schema";
-import { expect, it, vi } from "vitest";
-import * as z from "zod";
+import { expect, it } from "vitest";
 import { storeBackupFile } from "./backup-maker.ts";
 import { contentOf } from "./format/mesh-content.ts";
-import { lostFileCopies, prepareLostNodes } from "./lost-files.ts";
-import { LostNodes, type LostNodesComponents } from "./lost-nodes.ts";
-import { manifest } from "./manifest.ts";
-import { UnsignedLostNodes } from "./migrations/lost-nodes.ts";
+import { prepareLostNodes } from "./lost-files.ts";
+import { BACKUPS, RESERVATION, restoredMesh, SHED, SOURCE } from "./lost-nodes.fixture.ts";
 import { type LostNodeRecord, lostNodesCollection } from "./records.ts";
-import { storeProgress } from "./restoring/progress.ts";
+import { restoreProgress } from "./restoring/progress.ts";
 import { withLostNodes } from "./restoring/unrestored.ts";
 
-const SHED = { id: sampleNodeId(9), name: "shed", labels: { room: "garden" }, model: null };
 const ATTIC = { id: sampleNodeId(8), name: "attic", labels: {}, model: null };
-const RESERVATION = { node: SHED.id, resource: "GPIO17", name: "valve" };
 const DEVICES = [
   { node: SHED.id, name: "lamp" },
   { node: SHED.id, name: "pump" },
   { node: ATTIC.id, name: "fan" },
 ];
-const BACKUPS = { schedule: { everyHours: 24, keep: 14 } };
-const PROGRESS = {
-  source: { sha256: "0".repeat(64), stolen: false, signature: "" },
-  coordinator: null,
-  remarks: [],
-};
 
 /** A restored mesh whose founder has listed shed and attic as lost. The node `pi` takes over. */
 async function restored(leftOut: string[] = []) {
-  const { privateKey, publicKey } = generateKeyPairSync("ed25519");
-  const authority = { sign: (bytes: Uint8Array) => sign(null, bytes, privateKey) };
-  const trust = {
-    view: {
-      authority: Buffer.from(publicKey.export({ format: "jwk" }).x ?? "", "base64url"),
-      foundingFormat: 1,
-    },
-  };
-  const world = new TestMesh({
-    manifests: [manifest],
-    hasFiles: true,
-    features: (context): { copies: Feature } => ({
-      copies: { services: [lostFileCopies({ ...context, trust: { ...trust, observe: () => () => {} } })] },
-    }),
-  });
-  await world.add("founder", "pi");
-  const contextAt = (name: string) => world.peer(name).contextOf(manifest);
-  const { documents, files, logger } = contextAt("pi");
+  const mesh = await restoredMesh({ foundingFormat: 1 });
+  const { authority, contextAt, world } = mesh;
+  const { documents, files } = contextAt("pi");
   const records = documents.mesh.collection(lostNodesCollection);
   const put = (record: LostNodeRecord, key: string = record.id) => world.run(records.put(key, record));
   const content = contentOf({ machines: [SHED, ATTIC], devices: DEVICES }, { ...BACKUPS, leftOut });
@@ -59,28 +28,7 @@ async function restored(leftOut: string[] = []) {
     await world.run(storeBackupFile(contextAt("founder").files, text, new AbortController().signal));
     await put(record);
   }
-  const taken: string[] = [];
-  const refused = new Set<string>();
-  const take = async (name: string): Promise<void> => {
-    if (refused.has(name)) throw new MeshError("FAILED_PRECONDITION", "its bus is disabled");
-    taken.push(name);
-  };
-  const part = (name: string): BackupPart<{ name: string }[]> => ({
-    name,
-    description: name,
-    schema: z.array(z.object({ name: z.string() })),
-    save: () => undefined,
-    takeOver: (saved) =>
-      saved.map((each) => ({ key: each.name, title: each.name, run: () => take(each.name) })),
-  });
-  const describeSelf = vi.fn<LostNodesComponents["roster"]["describeSelf"]>();
-  const parts = () => [part("devices"), part("reservations")];
-  const unsigned = new UnsignedLostNodes({ ...contextAt("pi"), parts, trust });
-  const roster = { describeSelf };
-  const lostNodes = new LostNodes({ ...documents, files, logger, parts, roster, trust, unsigned });
-  const shed = records.get(SHED.id) as LostNodeRecord;
-  const replace = (name = "shed") => world.run(lostNodes.replaceWithSelf(name, "test"));
-  return { describeSelf, files, lostNodes, mesh: documents.mesh, put, refused, replace, shed, taken, world };
+  return { ...mesh, files, put, shed: records.get(SHED.id) as LostNodeRecord };
 }
 
 it("gives a successor the name, labels, reservations and devices of its lost node only", async () => {
@@ -162,11 +110,29 @@ it.each([
   ["emergency-stops/attic", 1],
   ["rules/shed", 1],
 ])("while the step %s is open, the successor of shed makes %i of its reservations", async (step, count) => {
-  const { lostNodes, mesh, replace, taken, world } = await restored();
-  await world.run(storeProgress(mesh, PROGRESS, [waitingStep(step, step)]));
+  const { listSteps, lostNodes, replace, taken } = await restored();
+  await listSteps(step);
   expect((await replace()).reservations).toBe(count);
   expect(taken).toHaveLength(3 * count);
   expect(lostNodes.all()).toHaveLength(2 - count);
+});
+
+it("starts no output of a stopped node after a member has deleted the restore's steps", async () => {
+  const { listSteps, prepareDeletion, replace, taken } = await restored();
+  const deleteSteps = prepareDeletion("resources/restore-progress");
+  await listSteps("emergency-stops/shed");
+  await deleteSteps();
+  expect((await replace()).problems).toEqual([expect.stringContaining("emergency stop")]);
+  expect(taken).toEqual([]);
+});
+
+it("starts no output while the successor cannot verify the restore's steps", async () => {
+  const { featuresAt, replace, taken, world } = await restored();
+  const signer = { node: world.node("founder").id, nowMs: 0, userName: "ada", sign: () => "unknown" };
+  const edit = firstEdit(restoreProgress, { source: SOURCE, remarks: [] }, signer);
+  await world.run(featuresAt("pi").progress.store.log.publish(edit));
+  await expect(replace()).rejects.toThrow("cannot verify the restore's steps");
+  expect(taken).toEqual([]);
 });
 
 it("does not rename a machine while no node that is up has the lost node's file", async () => {

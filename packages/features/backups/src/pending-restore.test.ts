@@ -45,6 +45,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     replaceWithSelf: vi.fn(async () => ({ reservations: 0, problems: [] })),
   };
   const publish = vi.fn(async (_edit: unknown) => {});
+  const plan = vi.fn(async () => {});
   const mesh = { transact: async () => {}, collection: () => ({ put: putRestoration }) };
   const finisher = new RestoreFinisher({
     mesh: mesh as unknown as WritableDocument,
@@ -57,7 +58,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     files: { add: async () => FILE },
     successors: { publish },
     schedule: { restore: async () => {} },
-    signedRestore: async () => undefined,
+    signedRestore: async () => ({ plan, resume() {}, savedParts: () => undefined }),
     adopt: async () => {},
     clock: systemClock(),
     logger: silentLogger,
@@ -69,6 +70,7 @@ async function finish(pending: Partial<PendingRestore>, parts: readonly BackupPa
     isPending: state.exists("restored"),
     restoration: putRestoration.mock.lastCall?.[1],
     lostNodes,
+    plan,
     publish,
     restoreSettings,
     onKeysReplaced,
@@ -94,6 +96,11 @@ it("takes a node's outputs over at once, unless the backup has an emergency stop
   );
   expect(stopped.lostNodes.replaceWithSelf).not.toHaveBeenCalled();
   expect(stopped.publish).toHaveBeenCalledWith("signed");
+});
+
+it("lists the steps before a takeover, because they may have the emergency stop of an earlier restore", async () => {
+  const { lostNodes, plan } = await finish({ replaces: "shed" }, []);
+  expect(plan).toHaveBeenCalledBefore(lostNodes.replaceWithSelf);
 });
 
 it("passes each backup part to its feature", async () => {

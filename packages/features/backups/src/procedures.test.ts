@@ -30,12 +30,12 @@ function restoring({
     },
     confirmLabels: changes.confirmLabels,
     documents: {
-      mesh: { collection: () => ({ get: () => ({}), all: () => [{}] }) },
       node: () => ({ collection: () => takeovers }),
     },
     lostNodes: { all: () => [SHED] },
     makeWayFor: changes.makeWayFor,
     nodes: { nameOf: () => "attic" },
+    progress: { unfinished: () => ({}) },
     successors: {
       all: () => choices,
       find: (name: string) => choices.find((each) => each.name === name),

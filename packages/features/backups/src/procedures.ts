@@ -9,13 +9,7 @@ import { takeOverLostNode } from "./lost-nodes.ts";
 import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
-import {
-  MESH,
-  restorationCollection,
-  restoreProgressCollection,
-  takeoversCollection,
-  unfinishedRestore,
-} from "./records.ts";
+import { MESH, restorationCollection, takeoversCollection } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
 import { targetProcedures } from "./targets/procedures.ts";
 import { waitForRecord } from "./wait-for-record.ts";
@@ -68,9 +62,9 @@ export function backupProcedures(components: BackupProceduresComponents): readon
 }
 
 function restoreProcedures(components: BackupProceduresComponents): readonly Implementation[] {
-  const { clock, documents, lostNodes, restore } = components;
+  const { clock, lostNodes, progress, restore } = components;
   const continueRestore = async (call: CallContext): Promise<void> => {
-    if (unfinishedRestore(documents.mesh) !== undefined) (await restore.load()).continueWithoutSecrets(call);
+    if (progress.unfinished() !== undefined) (await restore.load()).continueWithoutSecrets(call);
   };
   return [
     implement(contract.getRestore, async (_, call) => (await restore.load()).status(call)),
@@ -96,10 +90,11 @@ function restoreProcedures(components: BackupProceduresComponents): readonly Imp
 
 /** @throws MeshError FAILED_PRECONDITION if the machine has replaced another node; as `LostNodes.replaceWithSelf` */
 export async function replaceNode(
-  { calls, confirmLabels, documents, lostNodes, makeWayFor, nodes, successors }: BackupProceduresComponents,
+  components: BackupProceduresComponents,
   request: { readonly lostNode: string; readonly node: NodeId },
   call: CallContext,
 ): Promise<contract.ReplacementResult> {
+  const { calls, confirmLabels, documents, lostNodes, makeWayFor, nodes, progress, successors } = components;
   const { lostNode, node } = request;
   const lost = lostNodes.all().find(({ name }) => name === lostNode);
   // A node that has moved to new keys has a takeover, but no choice.
@@ -113,7 +108,7 @@ export async function replaceNode(
   }
   // A machine has taken over without a signed choice if the request for that was interrupted, or came before choices were signed.
   const lacksOnlyChoice =
-    unfinishedRestore(documents.mesh) !== undefined &&
+    progress.unfinished() !== undefined &&
     successors.find(lostNode) === undefined &&
     nodes.nameOf(node) === lostNode;
   // It is signed first, so that nothing changes for a login that cannot sign.
@@ -174,7 +169,7 @@ export function rekeyingProcedures(
 }
 
 async function listBackups(components: BackupProceduresComponents): Promise<contract.BackupList> {
-  const { directory, documents, lostNodes, now, parts } = components;
+  const { directory, documents, lostNodes, now, parts, progress, restore } = components;
   const { clusterDirectory } = components.clusters;
   const kit = await components.kit.current();
   const schedule = components.schedule.current();
@@ -194,19 +189,13 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
     targets,
     lostNodes: lostNodes.all().map((record) => contract.lostNodeSchema.parse(record)),
     restoredFrom: documents.mesh.collection(restorationCollection).get(MESH) ?? null,
-    ...(hasRestoreStatus(components) && { hasRestoreStatus: true }),
+    ...((restore.loaded?.isListed ?? progress.current()) && { hasRestoreStatus: true }),
     parts: restorableParts(parts()).map(({ description, name, needsPassword }) => ({
       name,
       description,
       ...(needsPassword === true && { needsPassword }),
     })),
   };
-}
-
-function hasRestoreStatus({ documents, restore }: BackupProceduresComponents): boolean {
-  return (
-    restore.loaded?.isListed ?? documents.mesh.collection(restoreProgressCollection).get(MESH) !== undefined
-  );
 }
 
 /** Deletes a backup of the mesh together with its clusters' files, or the file of one cluster alone. */

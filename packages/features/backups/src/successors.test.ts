@@ -8,7 +8,9 @@ import { chosenSuccessors, createSuccessors } from "./successors.ts";
 describeKind(chosenSuccessors, async () => {
   const mesh = new TestMesh({
     manifests: [manifest],
-    features: (context) => ({ backups: withResources([createSuccessors(context)], {}) }),
+    features: (context) => ({
+      backups: withResources([createSuccessors(context, { unfinished: () => undefined })], {}),
+    }),
   });
   await mesh.add("a", "b");
   const choice = (number: number) => ({ name: "shed", node: sampleNodeId(number) });

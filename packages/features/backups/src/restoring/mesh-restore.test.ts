@@ -21,7 +21,7 @@ import type { LostNodeRecord } from "../records.ts";
 import { chosenSuccessors, createSuccessors, type Successors } from "../successors.ts";
 import { layersOf, restoreContentFormat } from "./content.ts";
 import { MeshRestore } from "./mesh-restore.ts";
-import { storeProgress } from "./progress.ts";
+import { Progress } from "./progress.ts";
 import { type RestoreWork, restoreSources, type SourceComponents } from "./sources.ts";
 import { UNRESTORED } from "./unrestored.ts";
 
@@ -112,19 +112,24 @@ async function found(file: string, { stolen = false } = {}) {
   const lost: LostNodeRecord[] = [];
   const logOut = vi.fn(async () => {});
   const typed = [{ kitKey: kit.identity, password: TEST_PASSWORD }];
-  type Backups = Feature & { readonly restore: MeshRestore; readonly successors: Successors };
+  type Backups = Feature & {
+    readonly progress: Progress;
+    readonly restore: MeshRestore;
+    readonly successors: Successors;
+  };
   const mesh: TestMesh<typeof manifest, { backups: Backups }> = new TestMesh({
     manifests: [manifest],
     features(context) {
       const { calls } = context;
-      const successors = createSuccessors(context);
+      const progress = new Progress(context);
+      const successors = createSuccessors(context, progress);
       const restore = new MeshRestore({
         ...context,
         successors,
         lostNodes: { all: () => lost },
         confirmLabels: async () => {},
         state: memoryState(manifest, card),
-        mesh: context.documents.mesh,
+        progress,
         meshId: MESH_ID,
         parts: () => objects.parts,
         auditedCalls: calls,
@@ -136,15 +141,17 @@ async function found(file: string, { stolen = false } = {}) {
           logIn: async () => ({ calls, context: mesh.caller(), logOut }),
         },
       });
-      return { backups: withResources([successors], { services: [restore], restore, successors }) };
+      const own = { services: [restore], progress, restore, successors };
+      return { backups: withResources([progress.store, successors], own) };
     },
   });
   await mesh.add("pi");
   const restore = () => mesh.peer("pi").features.backups.restore;
   const successors = () => mesh.peer("pi").features.backups.successors;
+  const progress = () => mesh.peer("pi").features.backups.progress;
   const settle = () => mesh.clock.advance(60_000);
   async function begin() {
-    await restore().plan();
+    await mesh.run(restore().plan());
     restore().resume();
     await settle();
   }
@@ -154,7 +161,7 @@ async function found(file: string, { stolen = false } = {}) {
     restore,
     begin,
     status: (user = "ada") => restore().status(mesh.caller({ user })),
-    dismiss: () => restore().dismiss(mesh.caller()),
+    dismiss: () => mesh.run(restore().dismiss(mesh.caller())),
     open: () =>
       restore()
         .status(mesh.caller())
@@ -170,9 +177,9 @@ async function found(file: string, { stolen = false } = {}) {
     },
     isOnCard: () => stored().exists(),
     secretsOnCard: async () => (await stored().read())?.layers[0]?.secrets.map(({ content }) => content),
-    dismissElsewhere: () => storeProgress(mesh.node("pi").documents.mesh, undefined, []),
-    listAgain: (steps: RestoreStatus["remaining"]) =>
-      storeProgress(mesh.node("pi").documents.mesh, { source, remarks: [], coordinator: null }, steps),
+    dismissElsewhere: () => mesh.run(progress().save({}, mesh.caller())),
+    listAgain: (remaining: RestoreStatus["remaining"]) =>
+      mesh.run(progress().save({ source, remaining }, mesh.caller())),
     killAndStart: async () => {
       mesh.crash("pi");
       await mesh.start("pi");

@@ -1,13 +1,12 @@
 // Loaded only in a mesh that was restored.
 import { hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { isOpen, outlastingRequest, RecoveryRun, type Step } from "@pi-controller/feature/recovery";
 import type { StateValue } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
-import { SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { abortable, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { fieldError, HOUR_MS, MeshError } from "@pi-controller/schema";
 import { ADMINS, type RestoreStatus } from "../contract/index.ts";
 import type { Directory, Listed } from "../directory.ts";
@@ -15,16 +14,10 @@ import { openBackup } from "../format/backup-file.ts";
 import { type SavedParts, wholeParts } from "../format/mesh-content.ts";
 import type { manifest } from "../manifest.ts";
 import type { RestoreSecrets, TokenLogin, UnattendedRestore } from "../ports.ts";
-import {
-  MESH,
-  type RestoreProgress,
-  restoreProgressCollection,
-  restoreStepsCollection,
-  unfinishedRestore,
-} from "../records.ts";
+import type { RestoreProgress } from "../records.ts";
 import { readTypedKey, type TypedKeyComponents } from "../typed-key.ts";
 import { type Layer, layersOf, type RestoreContent, restoreContentFormat } from "./content.ts";
-import { storeProgress } from "./progress.ts";
+import type { Progress } from "./progress.ts";
 import {
   chosenSuccessor,
   exposedSecrets,
@@ -48,7 +41,7 @@ export interface MeshRestoreComponents
     >,
     Pick<SourceComponents, "confirmLabels" | "lostNodes" | "parts" | "successors">,
     TypedKeyComponents {
-  readonly mesh: WritableDocument;
+  readonly progress: Progress;
   readonly meshId: string;
   readonly auditedCalls: PartRestoreRequest["calls"];
   readonly directory: Pick<Directory, "all" | "pathOf">;
@@ -89,11 +82,10 @@ export class MeshRestore implements Service {
   }
 
   async start(): Promise<void> {
-    const steps = this.#components.mesh.collection(restoreStepsCollection);
     // Any node may finish or dismiss the restore.
     this.#subscriptions.add(
-      steps.observe(() => {
-        if (steps.all().length === 0) this.#decrypted = this.#kit = undefined;
+      this.#components.progress.store.observe(() => {
+        if (this.#remaining().length === 0) this.#decrypted = this.#kit = undefined;
       }),
     );
     const content = await this.#file.read();
@@ -119,20 +111,19 @@ export class MeshRestore implements Service {
   }
 
   /** Lists the steps of a restore that this node has founded, unless they are listed already. */
-  async plan(): Promise<void> {
-    const { mesh, nodes } = this.#components;
+  async plan(signal?: AbortSignal): Promise<void> {
+    const { progress, unattended } = this.#components;
     const content = this.#stored();
     if (content === undefined || this.#progress() !== undefined) return;
-    const { layers, source } = content;
+    const { layers, source, token } = content;
     const remarks = [...content.remarks, ...(source.stolen ? exposedSecrets(this.#components, layers) : [])];
-    const remaining = firstSteps(this.#components, layers);
-    await storeProgress(mesh, { source, remarks, coordinator: nodes.self }, remaining);
+    const { context } = await abortable(unattended.logIn(token), signal);
+    await progress.save({ source, remarks, remaining: firstSteps(this.#components, layers) }, context);
   }
 
   /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
   resume(): void {
     const secrets = this.#components.unattended.takeSecrets();
-    // Without the file, the restart has cut off a later run, and this node only gives up its turn.
     this.#enqueue(async () => {
       const stored = this.#stored();
       if (stored !== undefined) await this.#runWithToken(stored, secrets);
@@ -190,7 +181,6 @@ export class MeshRestore implements Service {
     const file = await this.#readSource(source);
     const key = await readTypedKey(this.#components, { file, kitKey: given }, call);
     const content = { source, layers: await layersOf(await openBackup(file, key, "kitKey"), key) };
-    if (this.#isRunningElsewhere()) throw stillRunning();
     const kitKey = hasKit ? given : key.identity;
     if (typed !== undefined || !hasKit) this.#keep(kitKey, call);
     this.#enqueue(() => this.#attempt({ calls, content, context: call, kitKey, password }));
@@ -199,7 +189,6 @@ export class MeshRestore implements Service {
 
   /** Does the steps that need no password, if this node still has the decrypted backup. */
   continueWithoutSecrets(call: CallContext): void {
-    if (this.#isRunningElsewhere()) return;
     this.#enqueue(async () => {
       const content = this.#decrypted;
       if (content !== undefined)
@@ -214,7 +203,7 @@ export class MeshRestore implements Service {
 
   async dismiss(call: CallContext): Promise<void> {
     if (this.status(call).state === "running") throw stillRunning();
-    await storeProgress(this.#components.mesh, undefined, []);
+    await this.#components.progress.save({}, call);
   }
 
   #keep(key: string, { requester }: CallContext): void {
@@ -227,7 +216,7 @@ export class MeshRestore implements Service {
   }
 
   #enqueue(work: () => Promise<void>): void {
-    const { logger, nodes } = this.#components;
+    const { logger } = this.#components;
     const { signal } = this.#stopping;
     const warn = (error: unknown): void => {
       if (!signal.aborted) logger.warn({ error }, "The restore was interrupted");
@@ -235,8 +224,6 @@ export class MeshRestore implements Service {
     this.#queued++;
     void this.#queue.run(async () => {
       await work().catch(warn);
-      if (signal.aborted) return;
-      if (this.#progress()?.coordinator === nodes.self) await this.#update({ coordinator: null }).catch(warn);
       this.#run = undefined;
       this.#queued--;
     });
@@ -255,13 +242,13 @@ export class MeshRestore implements Service {
     } as const;
     const ids = remaining.map(({ id }) => id);
     const work = { ids, layers, request, remark: (text: string) => void remarks.add(text) };
-    await this.#update({ coordinator: this.#components.nodes.self });
     this.#run = new RecoveryRun(this.#components, {
       sources: restoreSources(this.#components, work),
       steps: remaining,
       signal: this.#stopping.signal,
       store: async (steps) => {
-        await this.#update({ remarks: [...remarks] }, steps);
+        const next = { ...this.#requireProgress(), remarks: [...remarks], remaining: [...steps] };
+        await this.#components.progress.save(next, request.context);
         await this.#eraseUsedSecrets(steps);
       },
     });
@@ -294,7 +281,8 @@ export class MeshRestore implements Service {
   }
 
   #stateOf(remaining: readonly Step[]): RestoreStatus["state"] {
-    if (this.#queued > 0 || this.#stored() !== undefined || this.#isRunningElsewhere()) return "running";
+    if (this.#queued > 0 || this.#stored() !== undefined || remaining.some((step) => this.#isUnderway(step)))
+      return "running";
     if (remaining.length === 0) return "done";
     const lost = this.#components.lostNodes.all();
     return lost.some(({ name }) => chosenSuccessor(this.#components, name) === undefined)
@@ -302,10 +290,11 @@ export class MeshRestore implements Service {
       : "incomplete";
   }
 
-  #isRunningElsewhere(): boolean {
-    const { nodes } = this.#components;
-    const coordinator = this.#progress()?.coordinator;
-    return nodes.all().some((node) => node === coordinator && node !== nodes.self && nodes.isAlive(node));
+  /** Other nodes know of a run only through its operations. Two runs at once do no harm, because each compares first. */
+  #isUnderway({ operation }: Step): boolean {
+    if (operation === null) return false;
+    const { items } = this.#components.operations.list({ limit: 200 });
+    return items.some(({ endedAt, id }) => id === operation && endedAt === null);
   }
 
   #stored(): RestoreContent | undefined {
@@ -313,7 +302,7 @@ export class MeshRestore implements Service {
   }
 
   #progress(): RestoreProgress | undefined {
-    return this.#components.mesh.collection(restoreProgressCollection).get(MESH);
+    return this.#components.progress.current();
   }
 
   #requireProgress(): RestoreProgress {
@@ -324,11 +313,7 @@ export class MeshRestore implements Service {
   }
 
   #remaining(): Step[] {
-    return unfinishedRestore(this.#components.mesh)?.remaining ?? [];
-  }
-
-  async #update(change: Partial<RestoreProgress>, steps: readonly Step[] = this.#remaining()): Promise<void> {
-    await storeProgress(this.#components.mesh, { ...this.#requireProgress(), ...change }, steps);
+    return this.#progress()?.remaining ?? [];
   }
 }
 

@@ -31,11 +31,11 @@ export function viewProblems({ items }: ViewSpec, deviceOf: DeviceLookup, before
     const added = linesOf(item)
       .filter((line) => !kept.has(line))
       .map(parseLine);
-    const [message] = [
-      ...formProblems(item),
-      ...added.flatMap(({ channel, device }) => missingText(deviceOf, device, channel) ?? []),
-    ];
-    return message === undefined ? [] : [{ field: `items[${index}]`, message }];
+    const missing = added.flatMap(({ channel, device }) => missingText(deviceOf, device, channel) ?? []);
+    const [malformed] = formProblems(item);
+    // A chart can lack several devices, but a tile's channel is missing whenever its device is.
+    const messages = malformed === undefined ? [...new Set(missing)] : [malformed];
+    return messages.map((message) => ({ field: `items[${index}]`, message }));
   });
 }
 

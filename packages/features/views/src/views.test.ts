@@ -69,6 +69,13 @@ it("leaves out a deleted device's namesake until the view is saved with it", asy
   expect(await mesh.call(getView, { name: "hall" })).toEqual(hall);
 });
 
+it("names every missing device of a chart", async () => {
+  const { mesh } = await startHome();
+  await expect(mesh.call(setView, { name: "hall", items: [{ chart: ["lamb", "dor"] }] })).rejects.toThrow(
+    /no device named lamb.*no device named dor/,
+  );
+});
+
 it("saves a view whose device is lost, with a warning", async () => {
   const { devices, mesh } = await startHome();
   await mesh.call(setView, hall);

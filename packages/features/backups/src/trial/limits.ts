@@ -33,11 +33,15 @@ export function needsHardware(part: string, { code, field }: Refusal): boolean {
   );
 }
 
-/** Whether a view, rule or formula was refused because it reads a saved node as a device. Only a real machine brings that device back. */
-export function readsLostNode(problem: string, lostNodes: readonly string[]): boolean {
-  const missing = /no device named ([\w-]+)/.exec(problem)?.[1];
+/** The devices for whose lack a view, rule or formula was refused. */
+export function missingDevices(problem: string): string[] {
+  return Array.from(problem.matchAll(/no device named ([\w-]+)/g), ([, name = ""]) => name);
+}
+
+/** Whether a device stands for a saved node. Only a real machine brings that device back. */
+export function isLostNode(device: string, lostNodes: readonly string[]): boolean {
   // The second name is for a node whose own name an added device has.
-  return lostNodes.some((name) => missing === name || missing === `${name.slice(0, 58)}-node`);
+  return lostNodes.some((name) => device === name || device === `${name.slice(0, 58)}-node`);
 }
 
 /** The error with which the temporary peer has refused an object. */

@@ -153,3 +153,15 @@ it.each([
 ])("has %s with the saved node shed if a view is refused because %s", (state, problem) => {
   expect(verdictOf([{ part: "views", name: "hall", problem }], ["shed"]).state).toBe(state);
 });
+
+it.each([
+  ["failed", ["shed", "door"]],
+  ["failed", ["pump", "door"]],
+  ["passed", ["shed", "pump"]],
+])("has %s with the saved node shed and the untried device pump if a view lacks %j", (state, devices) => {
+  const problem = devices
+    .map((name, index) => `items[${index}]: there is no device named ${name}`)
+    .join("; ");
+  const pump = { part: "devices", name: "pump", problem: "", isOperation: true };
+  expect(verdictOf([pump, { part: "views", name: "hall", problem }], ["shed"]).state).toBe(state);
+});

@@ -1,5 +1,5 @@
 import type { TrialOutcome } from "../ports.ts";
-import { needsHardware, type Refusal, readsLostNode } from "./limits.ts";
+import { isLostNode, missingDevices, needsHardware, type Refusal } from "./limits.ts";
 
 const MAX_PROBLEM_LENGTH = 500;
 
@@ -22,14 +22,18 @@ export interface Finding {
  * @param lostNodes the names of the saved nodes
  */
 export function verdictOf(findings: readonly Finding[], lostNodes: readonly string[] = []): TrialOutcome {
-  const untried = new Set(
-    findings.filter((each) => isBeyondTrial(each) || readsLostNode(each.problem, lostNodes)),
-  );
+  const readsLostNode = ({ problem }: Finding): boolean =>
+    missingDevices(problem).some((device) => isLostNode(device, lostNodes));
+  const untried = new Set(findings.filter((each) => isBeyondTrial(each) || readsLostNode(each)));
   // Iterating a set also visits what is added meanwhile, so this follows chains: a sensor, its formula, the formula's rule.
   for (const missing of untried) {
     for (const finding of findings) if (needs(finding, missing)) untried.add(finding);
   }
-  const faults = findings.filter((finding) => !untried.has(finding));
+  const isExcused = (device: string): boolean =>
+    isLostNode(device, lostNodes) || [...untried].some(({ name }) => name === device);
+  const faults = findings.filter(
+    (finding) => !untried.has(finding) || !missingDevices(finding.problem).every(isExcused),
+  );
   if (faults.length > 0)
     return outcome("failed", faults.map((each) => `${labelOf(each)}: ${each.problem}`).join("; "));
   if (untried.size === 0) return { state: "passed", problem: null };

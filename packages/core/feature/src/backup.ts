@@ -197,7 +197,10 @@ export type Difference = {
   | {
       /** Runs for all chosen objects before any is changed. @throws MeshError INVALID_ARGUMENT if the request lacks something */
       readonly validate?: () => void;
-      /** Makes the change through `PartRestoreRequest.calls`. A MeshError is reported, and the other changes go ahead. */
+      /**
+       * Makes the change through `PartRestoreRequest.calls`. A MeshError is reported, and the other changes go ahead.
+       * A dry run calls it too, and ends at its first call that would change something. Any other effect must follow `endDryRun`.
+       */
       readonly apply: () => Promise<unknown>;
       /**
        * Set if `apply` starts an operation on this subject, and resolves to an object with the operation's `id`. A recovery

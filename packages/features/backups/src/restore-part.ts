@@ -9,8 +9,8 @@ import {
   type PartRestoreRequest,
   restorableParts,
 } from "@pi-controller/feature/backup";
-import type { CallContext } from "@pi-controller/procedures";
-import { fieldError, MeshError } from "@pi-controller/schema";
+import { type CallContext, DryRunPassed } from "@pi-controller/procedures";
+import { fieldError, MeshError, type NodeId } from "@pi-controller/schema";
 import type { PartRestore, PartRestoreResult } from "./contract/index.ts";
 import type { Directory } from "./directory.ts";
 import { badBackup } from "./format/age.ts";
@@ -26,25 +26,28 @@ export interface RestorePartComponents extends NamesakeComponents, TypedKeyCompo
   readonly parts: () => readonly BackupPart[];
   /** Calls through the gateway, so that each change is authorized and audited. */
   readonly auditedCalls: PartRestoreRequest["calls"];
+  /** For dry runs, which change nothing and so are not audited as changes. */
+  readonly calls: PartRestoreRequest["calls"];
   readonly signer: Pick<NodeSigner, "verify">;
   readonly documents: { readonly mesh: ReadonlyDocument };
 }
 
 type Change = PartRestoreResult["changes"][number];
+/** The names of the saved nodes, by id, whose namesakes no user has confirmed. */
+type Unconfirmed = Map<NodeId, string>;
 
 /**
  * Restores one part of a backup into the running mesh. Objects that were created since, or that the user does not choose, stay
  * as they are.
  *
- * @throws MeshError INVALID_ARGUMENT naming `part`, `kitKey`, `backup`, `names` or a password; NOT_FOUND; FAILED_PRECONDITION if a node has
- *   given itself the name of a saved one
+ * @throws MeshError INVALID_ARGUMENT naming `part`, `kitKey`, `backup`, `names` or a password; NOT_FOUND
  */
 export async function restorePart(
   components: RestorePartComponents,
   { dryRun, id, kitKey, names, part: partName, ...passwords }: PartRestore,
   context: CallContext,
 ): Promise<PartRestoreResult> {
-  const { auditedCalls, directory, parts, signer } = components;
+  const { auditedCalls, calls, directory, parts, signer } = components;
   const part = findPart(restorableParts(parts()), partName);
   context.tell?.({ target: `${id}/${part.name}${dryRun ? " (dry run)" : ""}` });
   const path = await directory.pathOf(id, AbortSignal.timeout(Math.ceil(context.timeoutMs)));
@@ -53,20 +56,19 @@ export async function restorePart(
   const backup = await openBackup(file, key, "kitKey");
   requireSigned(backup, signer);
   const { madeAt, mesh, node } = backup.about;
-  const namesakes: string[] = [];
+  const unconfirmed: Unconfirmed = new Map();
   const request = {
     secrets: await openWithKit(backup.content, key),
     suspects: backup.content.suspended[part.name] ?? [],
     ...passwords,
     kitKey: key.identity,
-    calls: auditedCalls,
-    context,
+    calls: refusingUnconfirmed(dryRun ? calls : auditedCalls, unconfirmed),
+    context: dryRun ? asDryRun(context) : context,
     origin: { meshId: mesh.id, node },
-    successorOf: vouchedSuccessors(components, (name) => namesakes.push(name)),
+    successorOf: vouchedSuccessors(components, (id, name) => unconfirmed.set(id, name)),
   };
   const saved = savedDataOf(part, backup);
   const comparison = await part.compare(saved, request);
-  if (namesakes[0] !== undefined) throw unconfirmedName(namesakes[0]);
   const shown = (compared: PartComparison) => withShownNames(compared, part);
   const chosen =
     names === undefined && isFromBeforeTheft(components, backup)
@@ -76,18 +78,51 @@ export async function restorePart(
           leftOutOf(part, backup).map((name) => part.shownNameOf?.(name) ?? name),
         )
       : choose(shown(comparison), names);
-  if (dryRun) return { madeAt, changes: chosen.map(plannedChange) };
-  for (const difference of chosen) if ("apply" in difference) difference.validate?.();
+  if (!dryRun) for (const difference of chosen) if ("apply" in difference) difference.validate?.();
   const changes: Change[] = [];
-  for (const difference of chosen) changes.push(await restoreDifference(difference));
+  for (const difference of chosen.map((each) => withNamesakeAdvice(each, unconfirmed)))
+    changes.push(await (dryRun ? checkDifference(difference, changes) : restoreDifference(difference)));
   return { madeAt, changes };
 }
 
-function unconfirmedName(name: string): MeshError {
-  return new MeshError(
-    "FAILED_PRECONDITION",
-    `The node ${name} is not the one in the backup, and no user has given it that name. If it replaces that node, run: pictl nodes update ${name} --name ${name}. Otherwise rename it`,
-  );
+/** The dispatcher would skip the handler of a nested call, and with it the checks. */
+function asDryRun({
+  ifMatch: _ifMatch,
+  isNested: _isNested,
+  tell: _tell,
+  ...context
+}: CallContext): CallContext {
+  return { ...context, idempotencyKey: undefined, isDryRun: true };
+}
+
+/** A part that finds no successor may keep the saved node's id. Such an object fails instead, and says what to do. */
+function refusingUnconfirmed(
+  calls: PartRestoreRequest["calls"],
+  unconfirmed: Unconfirmed,
+): PartRestoreRequest["calls"] {
+  return {
+    async call(definition, input, context) {
+      for (const [id, name] of definition.effect === "read" ? [] : unconfirmed)
+        if (JSON.stringify(input).includes(id))
+          throw new MeshError("FAILED_PRECONDITION", namesakeAdvice(name));
+      return calls.call(definition, input, context);
+    },
+  };
+}
+
+function withNamesakeAdvice(difference: Difference, unconfirmed: Unconfirmed): Difference {
+  if (!("problem" in difference)) return difference;
+  const { problem } = difference;
+  const name = [...unconfirmed.values()].find((each) => mentions(problem, each));
+  return name === undefined ? difference : { ...difference, problem: `${problem}. ${namesakeAdvice(name)}` };
+}
+
+function namesakeAdvice(name: string): string {
+  return `The node ${name} is not the one in the backup, and no user has given it that name. If it replaces that node, run: pictl nodes update ${name} --name ${name}. Otherwise rename it`;
+}
+
+function mentions(text: string, name: string): boolean {
+  return text.split(/[^\w-]+/).includes(name);
 }
 
 function withShownNames(
@@ -165,6 +200,30 @@ export function plannedChange(difference: Difference): Change {
   return "problem" in difference
     ? { name, change, state: "impossible", problem: difference.problem }
     : { name, change, state: "planned", problem: null };
+}
+
+/** Runs the checks of a change. One that only lacks a password, or an object that is restored before it, stays planned. */
+async function checkDifference(difference: Difference, earlier: readonly Change[]): Promise<Change> {
+  if ("problem" in difference || lacksInput(difference)) return plannedChange(difference);
+  try {
+    const checked = await restoreDifference(difference);
+    const { problem } = checked;
+    const mayPass = ({ name, state }: Change) => state === "planned" && mentions(problem ?? "", name);
+    if (problem !== null && !earlier.some(mayPass)) return checked;
+  } catch (error) {
+    if (!(error instanceof DryRunPassed)) throw error;
+  }
+  return plannedChange(difference);
+}
+
+function lacksInput({ validate }: Exclude<Difference, { readonly problem: string }>): boolean {
+  try {
+    validate?.();
+    return false;
+  } catch (error) {
+    if (error instanceof MeshError) return true;
+    throw error;
+  }
 }
 
 /** A change that is refused does not stop the others. */

@@ -60,27 +60,28 @@ export interface NamesakeComponents {
   readonly isNameSigned: (node: NodeId) => boolean;
 }
 
+/** Whether a member has joined with the token that let the node of this name move to new keys. */
+export function hasMovedAs({ view }: NamesakeComponents["trust"], node: NodeId, name: string): boolean {
+  const token = view.joinTokens.get(view.members.get(node)?.admittedBy.token ?? "");
+  return token?.ticket !== undefined && token.label === moveTokenLabel(name);
+}
+
 /**
  * Finds a saved node's successor by its name. Any member can take a free name, so it counts only if a user has given it, has chosen the
  * node for it, or has let the node move to new keys under it.
  *
- * @param onRefused gets the name of each namesake that does not count
+ * @param onRefused gets each saved node whose namesake does not count
  */
 export function vouchedSuccessors(
   { isNameSigned, nodes, successors, trust }: NamesakeComponents,
-  onRefused?: (name: string) => void,
+  onRefused?: (node: NodeId, name: string) => void,
 ): PartRestoreRequest["successorOf"] {
-  const hasMovedAs = (node: NodeId, name: string): boolean => {
-    const { joinTokens, members } = trust.view;
-    const token = joinTokens.get(members.get(node)?.admittedBy.token ?? "");
-    return token?.ticket !== undefined && token.label === moveTokenLabel(name);
-  };
   return (node, name) => {
     const found = successorsAmong(nodes)(node, name);
     if (found === undefined || found === node || name === undefined) return found;
-    if (isNameSigned(found) || successors.find(name)?.spec.node === found || hasMovedAs(found, name))
+    if (isNameSigned(found) || successors.find(name)?.spec.node === found || hasMovedAs(trust, found, name))
       return found;
-    onRefused?.(name);
+    onRefused?.(node, name);
     return undefined;
   };
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KnownNodes } from "@pi-controller/feature";
 import type { BackupPart, Difference, PartRestoreRequest } from "@pi-controller/feature/backup";
-import { demand } from "@pi-controller/procedures";
+import { demand, endDryRun } from "@pi-controller/procedures";
 import { sha256Schema } from "@pi-controller/schema";
 import * as z from "zod";
 import type { SecretValues } from "./contract/attachments.ts";
@@ -194,7 +194,9 @@ function differenceOf(
     demand(context.requester, RUN_JOBS);
     for (const file of spec.inputs) {
       const content = files.get(file.sha256);
-      if (content !== undefined) await inputs.addInput(file, content);
+      if (content === undefined) continue;
+      endDryRun(context);
+      await inputs.addInput(file, content);
     }
     const request = saved.followsZone === true && current === undefined ? jobWithoutTimeZone(spec) : spec;
     return calls.call(submitJob, { ...request, paused: isPaused, ...(secrets && { secrets }) }, context);

@@ -1,22 +1,22 @@
 import type { CallContext } from "@pi-controller/procedures";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
+import { moveTokenLabel } from "@pi-controller/trust";
 import { expect, it, vi } from "vitest";
 import { type BackupProceduresComponents, replaceNode } from "./procedures.ts";
 
 const NODE = sampleNodeId(1);
 const SHED = { id: sampleNodeId(9), name: "shed", labels: { room: "lab" } };
 
+interface History {
+  readonly chosenFor?: string[];
+  readonly movedAs?: string;
+  readonly problems?: string[];
+  readonly tookOver?: string[];
+}
+
 /** A mesh whose restore has steps left, and whose only node is named attic. The node shed is still lost. */
-function restoring({
-  chosenFor = [],
-  problems = [],
-  tookOver = [],
-}: {
-  chosenFor?: string[];
-  problems?: string[];
-  tookOver?: string[];
-}) {
+function restoring({ chosenFor = [], movedAs = "", problems = [], tookOver = [] }: History) {
   const choices = chosenFor.map((name) => ({ name, spec: { name, node: NODE } }));
   const takeovers = { all: () => tookOver, get: (id: string) => tookOver.find((each) => each === id) };
   const changes = { confirmLabels: vi.fn(), makeWayFor: vi.fn(), publish: vi.fn(), takeOver: vi.fn() };
@@ -34,7 +34,13 @@ function restoring({
     },
     lostNodes: { all: () => [SHED] },
     makeWayFor: changes.makeWayFor,
-    nodes: { nameOf: () => "attic" },
+    nodes: { all: () => [NODE], nameOf: () => "attic" },
+    trust: {
+      view: {
+        members: new Map([[NODE, { admittedBy: { token: "move" } }]]),
+        joinTokens: new Map([["move", { label: moveTokenLabel(movedAs), ticket: {} }]]),
+      },
+    },
     progress: { unfinished: () => ({}) },
     successors: {
       all: () => choices,
@@ -79,3 +85,16 @@ it("signs the choice of a machine that took over before choices were signed", as
 it("does not sign a choice for a name that no lost node had", async () => {
   await expect(restoring({}).replace("cellar")).rejects.toMatchObject({ code: "NOT_FOUND" });
 });
+
+it.each([
+  ["was chosen for it", { chosenFor: ["cellar"] }],
+  ["has moved to new keys as it", { movedAs: "cellar" }],
+])(
+  "answers a repeated replacement of a lost node with NOT_FOUND, and names the node that %s",
+  async (_, earlier) => {
+    await expect(restoring(earlier).replace("cellar")).rejects.toMatchObject({
+      code: "NOT_FOUND",
+      message: `Lost node cellar was replaced already, by attic (${NODE})`,
+    });
+  },
+);

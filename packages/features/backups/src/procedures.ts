@@ -11,6 +11,7 @@ import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
 import { MESH, restorationCollection, takeoversCollection } from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
+import { hasMovedAs } from "./successors.ts";
 import { targetProcedures } from "./targets/procedures.ts";
 import { waitForRecord } from "./wait-for-record.ts";
 
@@ -88,7 +89,7 @@ function restoreProcedures(components: BackupProceduresComponents): readonly Imp
   ];
 }
 
-/** @throws MeshError FAILED_PRECONDITION if the machine has replaced another node; as `LostNodes.replaceWithSelf` */
+/** @throws MeshError NOT_FOUND if it was replaced already; FAILED_PRECONDITION if the machine has replaced another node; as `LostNodes.replaceWithSelf` */
 export async function replaceNode(
   components: BackupProceduresComponents,
   request: { readonly lostNode: string; readonly node: NodeId },
@@ -97,6 +98,13 @@ export async function replaceNode(
   const { calls, confirmLabels, documents, lostNodes, makeWayFor, nodes, progress, successors } = components;
   const { lostNode, node } = request;
   const lost = lostNodes.all().find(({ name }) => name === lostNode);
+  const successor =
+    successors.find(lostNode)?.spec.node ??
+    nodes.all().find((each) => hasMovedAs(components.trust, each, lostNode));
+  if (lost === undefined && successor !== undefined) {
+    const message = `Lost node ${lostNode} was replaced already, by ${nodes.nameOf(successor)} (${successor})`;
+    throw new MeshError("NOT_FOUND", message);
+  }
   // A node that has moved to new keys has a takeover, but no choice.
   const takeovers = documents.node(node).collection(takeoversCollection);
   const hasOtherPlace =
@@ -108,9 +116,7 @@ export async function replaceNode(
   }
   // A machine has taken over without a signed choice if the request for that was interrupted, or came before choices were signed.
   const lacksOnlyChoice =
-    progress.unfinished() !== undefined &&
-    successors.find(lostNode) === undefined &&
-    nodes.nameOf(node) === lostNode;
+    progress.unfinished() !== undefined && successor === undefined && nodes.nameOf(node) === lostNode;
   // It is signed first, so that nothing changes for a login that cannot sign.
   const choice = await successors.prepare({ name: lostNode, node }, call);
   if (lost !== undefined) await makeWayFor(node, lost, call);

@@ -177,9 +177,10 @@ beforeAll(async () => {
   const key = /AGE-SECRET-KEY-1\w+/.exec(kit)?.[0] ?? "";
   expect(key).toHaveLength(74);
   for (const peer of peers) {
+    // A running peer may delete a file while it is being read.
+    await peer.kill("SIGKILL");
     const traces = Buffer.concat([Buffer.from(peer.log), ...filesUnder(peer.dataDirectory)]);
     expect(encodingsOf(key).some((form) => traces.includes(form))).toBe(false);
-    await peer.kill("SIGKILL");
   }
 });
 afterAll(() => cleanup.run());

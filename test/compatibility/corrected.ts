@@ -35,6 +35,10 @@ const corrected: readonly { readonly at: RegExp; readonly why: string }[] = [
     at: /\/source: body\.source: was "(.*)", is "# Based on revision \d+ of [\w-]+\\n\1"$/,
     why: "An exported file starts with a comment that names its revision, so that it cannot revert a later one.",
   },
+  {
+    at: /GET \S+-stops: body\.unconfirmed\b/,
+    why: "The list of stops named no node as unconfirmed, not even one that was off.",
+  },
 ];
 
 /** The differences found, without the intentional ones. */

@@ -130,6 +130,15 @@ it("a node that restarts during a stop learns again which running nodes have con
   expect(listAt(2)).toMatchObject({ mesh: [{ reason: "smoke" }], unconfirmed: [] });
 });
 
+it("a node that restarts alone during a stop does not call itself unconfirmed", async () => {
+  await startChain(1);
+  await stopAll();
+  await mesh.end(0);
+  await mesh.begin(0);
+  await mesh.run(100);
+  expect(listAt(0)).toMatchObject({ mesh: [{ reason: "smoke" }], unconfirmed: [] });
+});
+
 it("a node stays unconfirmed in every list while one of its outputs is not safe", async () => {
   await startChain(2);
   const obey = vi

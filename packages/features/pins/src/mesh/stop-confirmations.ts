@@ -59,9 +59,9 @@ export class StopConfirmations implements Service {
     this.#heardMs = clock.monotonic();
     this.#subscriptions.add(
       nodes.observe((node) => this.#onMembership(node)),
-      settings.observe(() => this.#scheduleRepeat()),
+      settings.observe(() => void this.#checkOwnOutputs()),
     );
-    this.#scheduleRepeat();
+    void this.#checkOwnOutputs();
   }
 
   async stop(): Promise<void> {
@@ -115,6 +115,18 @@ export class StopConfirmations implements Service {
     if (outcome !== undefined) this.#note(stop, network.self, outcome);
     this.#scheduleRepeat();
     return outcome;
+  }
+
+  /** For a stop that has come from this node's disk or from the mesh document. Never rejects. */
+  async #checkOwnOutputs(): Promise<void> {
+    const { network, obeyStop } = this.#components;
+    const stop = this.#newestStop();
+    if (stop !== undefined && !this.#safeUnder(stop).has(network.self)) {
+      // The owner of the pins has logged the cause, and this node stays unconfirmed.
+      const outcome = await obeyStop(stop).catch(() => undefined);
+      if (outcome !== undefined) this.#note(stop, network.self, outcome);
+    }
+    this.#scheduleRepeat();
   }
 
   /** A node that returns has to confirm again, because it may have lost a stop that it could not save. */

@@ -67,7 +67,8 @@ export async function restoredMesh({ foundingFormat }: { readonly foundingFormat
   const featuresAt = (name: string) => world.peer(name).features.backups;
   const context = contextAt("pi");
   const describeSelf: Mock = vi.fn();
-  const ports = { parts, roster: { describeSelf }, trust: { view: { authority } } };
+  const confirmLabels: Mock = vi.fn(async () => {});
+  const ports = { confirmLabels, parts, roster: { describeSelf }, trust: { view: { authority } } };
   const lostNodes = new LostNodes({ ...context, ...context.documents, ...featuresAt("pi"), ...ports });
   const collectionOf = (name: string) =>
     context.documents.mesh.collection(
@@ -76,6 +77,7 @@ export async function restoredMesh({ foundingFormat }: { readonly foundingFormat
   return {
     ...objects,
     authority: { sign: (bytes: Uint8Array) => sign(null, bytes, privateKey) },
+    confirmLabels,
     contextAt,
     describeSelf,
     featuresAt,

@@ -142,3 +142,11 @@ it("does not rename a machine while no node that is up has the lost node's file"
   await expect(replace()).rejects.toThrow("Start the node that the mesh was restored on");
   expect(describeSelf).not.toHaveBeenCalled();
 });
+
+it("a finished takeover does not fail because its labels cannot be signed", async () => {
+  const { confirmLabels, lostNodes, world } = await restoredMesh({ foundingFormat: 1 });
+  confirmLabels.mockRejectedValue(new Error("The login has ended"));
+  const lost = { ...SHED, devices: 0, reservations: 0, file: { sha256: "0".repeat(64), bytes: 1 } };
+  await lostNodes.signLabels(lost, world.node("pi").id, world.caller({ at: "pi" }));
+  expect(confirmLabels).toHaveBeenCalledOnce();
+});

@@ -3,7 +3,7 @@ import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import type { FileStore } from "@pi-controller/files";
-import { procedure } from "@pi-controller/procedures";
+import { type CallContext, procedure } from "@pi-controller/procedures";
 import type { Logger } from "@pi-controller/runtime";
 import { MeshError, type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import { type ReplacementResult, replaceLostNode } from "./contract/index.ts";
@@ -41,6 +41,8 @@ export interface LostNodesComponents {
   readonly progress: Pick<Progress, "current" | "store">;
   readonly roster: Pick<FeatureContext["roster"], "describeSelf">;
   readonly parts: () => readonly BackupPart[];
+  /** Signs a node's labels as the calling user. */
+  readonly confirmLabels: (node: NodeId, labels: ListedNode["labels"], call: CallContext) => Promise<void>;
   readonly logger: Logger;
 }
 
@@ -98,6 +100,18 @@ export class LostNodes {
     if (problems.length === 0) await mesh.collection(lostNodesCollection).delete(id);
     else logger.warn({ correlationId, node: name, problems }, "Could not take over all of a lost node");
     return result;
+  }
+
+  /** Signs the labels that a machine has taken over, so that templates follow them. Never rejects, because the takeover is done. */
+  async signLabels({ file, labels, name }: ListedNode, successor: NodeId, call: CallContext): Promise<void> {
+    const { confirmLabels, logger } = this.#components;
+    const maySign =
+      call.requester.refusal({ verb: "update", resource: "nodes", name: successor }) === undefined;
+    // Any member can have written the labels of a record from 0.4.0.
+    if (file === undefined || !maySign) return;
+    await confirmLabels(successor, labels, call).catch((error: unknown) =>
+      logger.warn({ error, node: name }, "Could not sign the labels of a replaced node"),
+    );
   }
 
   /** Discards a lost node with its reservations and devices. @throws MeshError NOT_FOUND */

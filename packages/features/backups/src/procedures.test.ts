@@ -19,7 +19,7 @@ interface History {
 function restoring({ chosenFor = [], movedAs = "", problems = [], tookOver = [] }: History) {
   const choices = chosenFor.map((name) => ({ name, spec: { name, node: NODE } }));
   const takeovers = { all: () => tookOver, get: (id: string) => tookOver.find((each) => each === id) };
-  const changes = { confirmLabels: vi.fn(), makeWayFor: vi.fn(), publish: vi.fn(), takeOver: vi.fn() };
+  const changes = { signLabels: vi.fn(), makeWayFor: vi.fn(), publish: vi.fn(), takeOver: vi.fn() };
   const components = {
     calls: {
       async call(_: unknown, { lostNode }: { lostNode: string }) {
@@ -28,11 +28,10 @@ function restoring({ chosenFor = [], movedAs = "", problems = [], tookOver = [] 
         return { reservations: 0, problems };
       },
     },
-    confirmLabels: changes.confirmLabels,
     documents: {
       node: () => ({ collection: () => takeovers }),
     },
-    lostNodes: { all: () => [SHED] },
+    lostNodes: { all: () => [SHED], signLabels: changes.signLabels },
     makeWayFor: changes.makeWayFor,
     nodes: { all: () => [NODE], nameOf: () => "attic" },
     trust: {
@@ -72,8 +71,8 @@ it("lets a machine continue the takeover that it has begun", async () => {
 it("signs a lost node's labels only once its takeover is complete", async () => {
   const [waiting, complete] = [restoring({ problems: ["An emergency stop held it"] }), restoring({})];
   await Promise.all([waiting.replace("shed"), complete.replace("shed")]);
-  expect(waiting.changes.confirmLabels).not.toHaveBeenCalled();
-  expect(complete.changes.confirmLabels).toHaveBeenCalledWith(NODE, SHED.labels, expect.anything());
+  expect(waiting.changes.signLabels).not.toHaveBeenCalled();
+  expect(complete.changes.signLabels).toHaveBeenCalledWith(SHED, NODE, expect.anything());
 });
 
 it("signs the choice of a machine that took over before choices were signed", async () => {

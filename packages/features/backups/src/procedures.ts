@@ -21,14 +21,7 @@ export interface BackupProceduresComponents
   extends BackupModules,
     Pick<
       BackupsPorts,
-      | "auditedCalls"
-      | "confirmLabels"
-      | "isNameSigned"
-      | "makeWayFor"
-      | "parts"
-      | "signer"
-      | "trust"
-      | "withAuthority"
+      "auditedCalls" | "isNameSigned" | "makeWayFor" | "parts" | "signer" | "trust" | "withAuthority"
     >,
     Pick<
       FeatureContext<typeof manifest>,
@@ -95,7 +88,7 @@ export async function replaceNode(
   request: { readonly lostNode: string; readonly node: NodeId },
   call: CallContext,
 ): Promise<contract.ReplacementResult> {
-  const { calls, confirmLabels, documents, lostNodes, makeWayFor, nodes, progress, successors } = components;
+  const { calls, documents, lostNodes, makeWayFor, nodes, progress, successors } = components;
   const { lostNode, node } = request;
   const lost = lostNodes.all().find(({ name }) => name === lostNode);
   const successor =
@@ -131,9 +124,7 @@ export async function replaceNode(
         });
   await successors.log.publish(choice);
   // Templates follow signed labels, and must not start outputs before the lost node's devices and stops are back.
-  const maySign = call.requester.refusal({ verb: "update", resource: "nodes", name: node }) === undefined;
-  if (lost !== undefined && result.problems.length === 0 && maySign)
-    await confirmLabels(node, lost.labels, call);
+  if (lost !== undefined && result.problems.length === 0) await lostNodes.signLabels(lost, node, call);
   return result;
 }
 

@@ -36,6 +36,13 @@ it("gives a successor the name, labels, reservations, devices and history that 0
   expect(lostNodes.all()).toEqual([]);
 });
 
+it("does not sign the labels of a lost node of 0.4.0, which any member can have written", async () => {
+  const { confirmLabels, lostNodes, world } = await waitingForShed();
+  const [successor, call] = [world.node("pi").id, world.caller({ at: "pi" })];
+  await lostNodes.signLabels({ ...SHED, devices: 1, reservations: 1 }, successor, call);
+  expect(confirmLabels).not.toHaveBeenCalled();
+});
+
 it("keeps a lost node of 0.4.0 listed while the node with its history is down", async () => {
   const { lostNodes, replace, world } = await waitingForShed();
   await world.stop("founder");

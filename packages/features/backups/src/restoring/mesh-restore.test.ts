@@ -126,8 +126,7 @@ async function found(file: string, { stolen = false } = {}) {
       const restore = new MeshRestore({
         ...context,
         successors,
-        lostNodes: { all: () => lost },
-        confirmLabels: async () => {},
+        lostNodes: { all: () => lost, signLabels: async () => {} },
         state: memoryState(manifest, card),
         progress,
         meshId: MESH_ID,

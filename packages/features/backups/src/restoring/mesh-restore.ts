@@ -39,7 +39,7 @@ export interface MeshRestoreComponents
       FeatureContext<typeof manifest>,
       "clock" | "confirm" | "logger" | "nodes" | "operations" | "state"
     >,
-    Pick<SourceComponents, "confirmLabels" | "lostNodes" | "parts" | "successors">,
+    Pick<SourceComponents, "lostNodes" | "parts" | "successors">,
     TypedKeyComponents {
   readonly progress: Progress;
   readonly meshId: string;

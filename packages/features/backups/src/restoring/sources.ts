@@ -15,7 +15,7 @@ import {
   UNLISTED,
   waitingStep,
 } from "@pi-controller/feature/recovery";
-import { type Labels, MeshError, type NodeId } from "@pi-controller/schema";
+import { MeshError, type NodeId } from "@pi-controller/schema";
 import { LOST_NODE_STEP } from "../contract/index.ts";
 import { type LostNodes, takeOverLostNode } from "../lost-nodes.ts";
 import type { Successors } from "../successors.ts";
@@ -23,13 +23,7 @@ import type { Layer } from "./content.ts";
 import { UNRESTORED, unrestoredSchema } from "./unrestored.ts";
 
 export interface SourceComponents {
-  /** Signs a node's labels as the calling user. */
-  readonly confirmLabels: (
-    node: NodeId,
-    labels: Labels,
-    call: PartRestoreRequest["context"],
-  ) => Promise<void>;
-  readonly lostNodes: Pick<LostNodes, "all">;
+  readonly lostNodes: Pick<LostNodes, "all" | "signLabels">;
   readonly nodes: Pick<KnownNodes, "all">;
   readonly parts: () => readonly BackupPart[];
   readonly successors: Pick<Successors, "find">;
@@ -164,7 +158,8 @@ function lostNodesSource(
   return {
     name: LOST_NODES,
     tasks: () =>
-      components.lostNodes.all().map(({ labels, name }) => {
+      components.lostNodes.all().map((lost) => {
+        const { name } = lost;
         const node = chosenSuccessor(components, name);
         const advice = `Add a Pi that is wired like it. Then choose Replace on the Backups page, or run: pictl backups replace-node ${name} NODE. To do without it, choose Forget, or run: pictl backups forget-node ${name}`;
         return {
@@ -175,7 +170,7 @@ function lostNodesSource(
             if (node === undefined) return;
             const { problems } = await calls.call(takeOverLostNode, { lostNode: name, node }, context);
             if (problems.length > 0) throw new MeshError("FAILED_PRECONDITION", problems.join("; "));
-            await components.confirmLabels(node, labels, context);
+            await components.lostNodes.signLabels(lost, node, context);
           },
         };
       }),

@@ -93,13 +93,17 @@ async function meshIsWhole(): Promise<void> {
   });
 }
 
-async function startPrograms(baseUrl: string) {
+function savePictlLogin(...urls: string[]): void {
   const rootCertificate = readFileSync(join(directory, "root.pem"), "utf8");
-  const login = { urls: [baseUrl], rootCertificate, userName: "admin", tokenExpiresAt: "" };
+  const login = { urls, rootCertificate, userName: "admin", tokenExpiresAt: "" };
   const contexts = { test: { ...login, token: peerNamed("pi-b").access.apiToken } };
   writeFileSync(join(directory, "pictl.json"), JSON.stringify({ current: "test", contexts }), {
     mode: 0o600,
   });
+}
+
+async function startPrograms(baseUrl: string) {
+  savePictlLogin(baseUrl);
   const bridge = new Program([...PICTL, "pins", "pigpiod", "pi-b", "--pins", "22", "--port", "0"]);
   const bridgePort = Number((await bridge.printed(/localhost:\d+$/)).split(":").at(-1));
   const task: FailoverTask = { baseUrl, bridgePort, node: await nodeOf(peerNamed("pi-b")) };
@@ -216,6 +220,21 @@ describe.skipIf(skipWithout(capabilities.namespaces) || skipWithout(capabilities
       await meshIsWhole();
       const python = new Program([PYTHON, "-c", WAIT_FOR_OWN_LOCK, urlOf("pi-a")]);
       expect(await python.printed(/./)).toBe("409 True");
+    });
+
+    it("stop a node's outputs with pictl within four seconds, although its own node hangs", async () => {
+      await meshIsWhole();
+      savePictlLogin(urlOf("pi-a"), urlOf("pi-c"));
+      const repair = await breakNode("pi-a", "hangs");
+      const startedMs = performance.now();
+      const pictl = new Program([...PICTL, "pins", "stop", await nodeOf(peerNamed("pi-c"))]);
+      try {
+        await waitFor("pictl reports the stop", () => pictl.errors.includes("in their safe state"));
+        expect(performance.now() - startedMs).toBeLessThan(4_000);
+      } finally {
+        await pictl.exitCode;
+        repair();
+      }
     });
 
     describe.each(FAULTS.flatMap((fault) => ["pi-a", "pi-c"].map((name) => [name, fault] as const)))(

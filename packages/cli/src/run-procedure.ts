@@ -78,6 +78,7 @@ export async function runProcedure(
     terminal.keepOutputPrivate?.();
   const staysOnNode = optionsOf(procedure.name).waitFor !== undefined;
   const mesh = new MeshSession(env, line.common.context, {
+    isUrgent: procedure.isUrgent === true,
     staysOnNode,
     streams: isWatching,
     terminal,

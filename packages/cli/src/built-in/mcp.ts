@@ -21,7 +21,7 @@ export const mcpCommand: CustomCommand = {
       const passedOn = args.filter((arg) => arg !== "--print-config");
       return terminal.print(`${JSON.stringify(clientConfig(passedOn, env), null, 2)}\n`);
     }
-    const connection = await liveConnectionOf(env, values.context, true);
+    const connection = await liveConnectionOf(env, values.context, { keepAlive: true });
     const { relayMcp } = await import("../connection/mcp-relay.ts");
     await relayMcp(connection, {
       input: process.stdin,

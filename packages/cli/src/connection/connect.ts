@@ -12,6 +12,8 @@ export interface ConnectOptions extends MeshOptions, Pick<ClientOptions, "onCode
   readonly streams?: boolean;
   /** Never move to another node, because the command waits for work that only this one knows about. */
   readonly staysOnNode?: boolean;
+  /** For an emergency stop, which must not wait for a node that hangs. */
+  readonly isUrgent?: boolean;
   /** The longest delay before a stream reconnects. */
   readonly retryMaximumMs?: number;
 }
@@ -20,6 +22,7 @@ export interface ConnectOptions extends MeshOptions, Pick<ClientOptions, "onCode
 export async function connectTo(
   connection: Connection,
   {
+    isUrgent = false,
     keepAlive = false,
     repeatable = [],
     staysOnNode = false,
@@ -30,7 +33,7 @@ export async function connectTo(
   const { socketPath, token, urls } = connection;
   const [baseUrl = ""] = urls;
   const { failover, trust } = failoverOf(connection, {
-    isQuick: streams || repeatable.length > 0,
+    isQuick: isUrgent || streams || repeatable.length > 0,
     staysOnNode,
   });
   const transport = {

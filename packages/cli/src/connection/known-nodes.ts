@@ -1,5 +1,6 @@
 // Chooses the node for a command, and keeps a saved login's nodes and root certificate current, so that the login outlives any of them.
 
+import { setTimeout as delay } from "node:timers/promises";
 import { TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { createClient } from "@pi-controller/client";
@@ -28,21 +29,26 @@ import { transportOf } from "./transport.ts";
 export const MAX_URLS = 8;
 /** A node that takes longer to report its status is too slow for the command too. */
 const STATUS_TIMEOUT_MS = 5_000;
+const URGENT_CHECK_MS = 500;
 
 /**
  * Like `connectionOf`, with the node to use first in `urls`. `PICTL_URL` is used as it is.
  *
- * @param keepAlive as the command gives it to `transportOf`, so that it takes over the connection to that node
+ * @param options.keepAlive as the command gives it to `transportOf`, so that it takes over the connection to that node
+ * @param options.isUrgent goes on with the saved nodes if the check is slow
  * @throws UsageError as `connectionOf`
  */
 export async function liveConnectionOf(
   env: NodeJS.ProcessEnv,
   wanted: string | undefined,
-  keepAlive = false,
+  { isUrgent = false, keepAlive = false } = {},
 ): Promise<Connection> {
   const connection = await connectionOf(env, wanted);
-  if (await isCheckCurrent(connection, keepAlive)) return { ...connection, urls: savedUrls(connection) };
-  return refreshConnection(connection, settingsFile(env), keepAlive);
+  const saved = { ...connection, urls: savedUrls(connection) };
+  const checking = isCheckCurrent(connection, keepAlive).then((isCurrent) =>
+    isCurrent ? saved : refreshConnection(connection, settingsFile(env), keepAlive),
+  );
+  return isUrgent ? Promise.race([checking, delay(URGENT_CHECK_MS, saved, { ref: false })]) : checking;
 }
 
 /** Makes the next command ask for the mesh's nodes and root. @param file the saved logins */

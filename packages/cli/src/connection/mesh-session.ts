@@ -34,7 +34,7 @@ export class MeshSession implements Mesh {
       onCodeNeeded: async (password: string | undefined): Promise<void> =>
         verifyCode(this, { env, terminal }, password),
     };
-    this.#connection = once(() => liveConnectionOf(env, context, options.keepAlive));
+    this.#connection = once(() => liveConnectionOf(env, context, options));
     this.forgetLastCheck = async () => forgetLastCheck(await this.#connection(), settingsFile(env));
     this.client = once(async () => connectTo(await this.#connection(), { ...options, ...prompt }));
   }

@@ -29,7 +29,7 @@ export function isStopped({ mesh, nodes }: StopList, node: NodeId): boolean {
 }
 
 /** Whether the response to a stop reports an output that did not obey, or a disk that has not saved the stop. */
-function hasStopProblem({ unsafe, unsaved }: StopList): boolean {
+export function hasStopProblem({ unsafe, unsaved }: StopList): boolean {
   return unsafe !== undefined || unsaved !== undefined;
 }
 
@@ -90,16 +90,4 @@ export function useLoadedStops(): Loaded<StopList> {
   if (hasStopProblem(list)) warning.current = { summary: list.summary, stopIds };
   const summary = warning.current.stopIds === stopIds ? warning.current.summary : undefined;
   return { ...loaded, value: { ...list, summary } };
-}
-
-/** The heading and first paragraph for the response to a stop. */
-export function stopResult(response: StopList): { readonly title: string; readonly text: string } {
-  const { summary, unconfirmed, unsafe } = response;
-  const problem = hasStopProblem(response) || unconfirmed.length > 0 ? summary : undefined;
-  const text = problem ?? "They stay in their safe state until the stop is cleared.";
-  if (unsafe !== undefined) return { title: "Not all outputs are stopped", text };
-  return {
-    title: unconfirmed.length > 0 ? "Not all nodes have confirmed the stop" : "Outputs are stopped",
-    text,
-  };
 }

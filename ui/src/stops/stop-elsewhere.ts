@@ -136,7 +136,7 @@ export function readStopLink(
 function noNodeReachable(): MeshError {
   return new MeshError(
     "UNAVAILABLE",
-    "This page cannot reach any node. Open the stop page of one of the nodes below",
+    "Outputs may still be on, because this page cannot reach any node. Open the stop page of one of the nodes below",
   );
 }
 

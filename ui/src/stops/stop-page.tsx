@@ -2,11 +2,11 @@ import type { StopList } from "@pi-controller/pins/contract";
 import { MeshError } from "@pi-controller/schema";
 import { useEffect, useState } from "preact/hooks";
 import { Problem } from "../components/loaded-content.tsx";
-import { StartPage } from "../components/pages.tsx";
+import { lazyPage, StartPage } from "../components/pages.tsx";
 import { ownUrl } from "../route/location.ts";
-import { stopResult } from "./active-stops.ts";
 import { clientWith, readStopLink, stopOutputs } from "./stop-elsewhere.ts";
-import { UnprotectedDevices } from "./unprotected-devices.tsx";
+
+const StoppedPage = lazyPage(async () => (await import("./stopped-page.tsx")).StoppedPage);
 
 type Outcome = { readonly stopped: StopList } | { readonly problem: string };
 
@@ -34,18 +34,7 @@ export function StopPage({ fragment }: { readonly fragment: string }) {
       </StartPage>
     );
   }
-  const { text, title } = stopResult(outcome.stopped);
-  return (
-    <StartPage title={title}>
-      <p role="status">{text} Nodes that are down stop their outputs as soon as they reconnect.</p>
-      <UnprotectedDevices list={outcome.stopped} />
-      <p>
-        <a class="button" href="./">
-          Open Pi-Controller
-        </a>
-      </p>
-    </StartPage>
-  );
+  return <StoppedPage stopped={outcome.stopped} />;
 }
 
 async function stopAs(fragment: string): Promise<Outcome> {

@@ -29,5 +29,5 @@ export function afterStop<Device extends Output>(devices: readonly Device[]): Af
 
 /** The warning for `AfterStop.unknownNodes`. */
 export function unknownNodesText(names: readonly string[]): string {
-  return `Outputs of ${names.join(", ")} may switch on: a node that is down cannot report which.`;
+  return `Outputs of ${names.join(", ")} may switch on, or may never have stopped: a node that is down cannot report which.`;
 }

@@ -6,8 +6,8 @@ import { StartPage } from "../../components/pages.tsx";
 import { useClient, useIdentity } from "../../context.ts";
 import { FormDialog } from "../../forms/form.tsx";
 import { SubmissionError, useSubmission } from "../../forms/submission.tsx";
-import { stopResult } from "../../stops/active-stops.ts";
 import { stopOutputs } from "../../stops/stop-elsewhere.ts";
+import { stopResult } from "../../stops/stop-result.ts";
 import { UnprotectedDevices } from "../../stops/unprotected-devices.tsx";
 import { RecoveryCodes, SetupForm } from "./setup.tsx";
 

@@ -33,7 +33,7 @@ export function viewProblems({ items }: ViewSpec, deviceOf: DeviceLookup, before
       .map(parseLine);
     const missing = added.flatMap(({ channel, device }) => missingText(deviceOf, device, channel) ?? []);
     const [malformed] = formProblems(item);
-    // A chart can lack several devices, but a tile's channel is missing whenever its device is.
+    // A tile names its device twice, so duplicates are dropped.
     const messages = malformed === undefined ? [...new Set(missing)] : [malformed];
     return messages.map((message) => ({ field: `items[${index}]`, message }));
   });

@@ -165,3 +165,26 @@ it.each([
   const pump = { part: "devices", name: "pump", problem: "", isOperation: true };
   expect(verdictOf([pump, { part: "views", name: "hall", problem }], ["shed"]).state).toBe(state);
 });
+
+it.each(["hall", "kitchen"])(
+  "fails if a view lacks the device %s, which only an untried view is named after",
+  (name) => {
+    const lost = "items[0]: there is no device named shed";
+    const findings = [
+      { part: "views", name: "kitchen", problem: lost },
+      { part: "views", name: "hall", problem: `${lost}; items[1]: there is no device named ${name}` },
+    ];
+    expect(verdictOf(findings, ["shed"]).state).toBe("failed");
+  },
+);
+
+it.each(["views", "rules"])(
+  "fails for a refused device, although one of the untried %s has its name",
+  (part) => {
+    const findings = [
+      { part, name: "hall", problem: "there is no device named shed" },
+      { part: "devices", name: "hall", problem: "The settings of hall are invalid" },
+    ];
+    expect(verdictOf(findings, ["shed"]).state).toBe("failed");
+  },
+);

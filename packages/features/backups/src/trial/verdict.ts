@@ -2,6 +2,7 @@ import type { TrialOutcome } from "../ports.ts";
 import { isLostNode, missingDevices, needsHardware, type Refusal } from "./limits.ts";
 
 const MAX_PROBLEM_LENGTH = 500;
+const DEVICES = "devices";
 
 /** Something that has not come back as it was saved. */
 export interface Finding {
@@ -30,7 +31,8 @@ export function verdictOf(findings: readonly Finding[], lostNodes: readonly stri
     for (const finding of findings) if (needs(finding, missing)) untried.add(finding);
   }
   const isExcused = (device: string): boolean =>
-    isLostNode(device, lostNodes) || [...untried].some(({ name }) => name === device);
+    isLostNode(device, lostNodes) ||
+    [...untried].some(({ name, part }) => part === DEVICES && name === device);
   const faults = findings.filter(
     (finding) => !untried.has(finding) || !missingDevices(finding.problem).every(isExcused),
   );
@@ -54,7 +56,9 @@ function isBeyondTrial({ isOperation, isTooLarge, part, refusal }: Finding): boo
 }
 
 /** Whether a finding is about the missing object, such as its history, or names it as the reason. */
-function needs({ name, problem }: Finding, { name: missing }: Finding): boolean {
+function needs({ name, part, problem }: Finding, { name: missing }: Finding): boolean {
+  // A view or rule may merely have the name of a device.
+  if (part === DEVICES && name === missing) return false;
   return missing !== undefined && (name === missing || problem.split(/[^\w-]+/).includes(missing));
 }
 

@@ -84,7 +84,7 @@ function createNamedFeatures(member: Member, features: () => readonly Feature[])
     findings: mesh.problems.findings,
     downtimeOf: machine.power.downtimeOf,
     takeDown: machine.power.runForRule,
-    isBeingReplaced: (node) => backups.isBeingRestored(node) || security.replacement.isBeingReplaced(node),
+    isBeingReplaced: security.replacement.isBeingReplaced,
     isTakingOver: security.replacement.isTakingOver,
     labels: mesh.nodes.names,
   });

@@ -100,7 +100,6 @@ export const kindsTestedElsewhere: readonly string[] = [
   "app-invitation",
   "chosen-successor",
   "device-deletion",
-  "restore-progress",
   "rule-withdrawal",
 ];
 

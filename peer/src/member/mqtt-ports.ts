@@ -1,4 +1,4 @@
-import { formerMeshNodes } from "@pi-controller/backups";
+import { formerMeshNodes, isBeingRestored } from "@pi-controller/backups";
 import { operating, seeing, setDevice } from "@pi-controller/devices/contract";
 import type { MqttPorts } from "@pi-controller/mqtt";
 import type { Member } from "./feature-context.ts";
@@ -9,11 +9,13 @@ export function mqttPorts(
   { alarms, devices, isBeingReplaced }: Required<Pick<MqttPorts, "alarms" | "devices" | "isBeingReplaced">>,
   newId: () => string,
 ): MqttPorts {
+  const isOfFormerMesh = (node: string) => formerMeshNodes(documents.mesh).includes(node);
   return {
     devices,
     alarms,
-    isOfFormerMesh: (node) => formerMeshNodes(documents.mesh).includes(node),
-    isBeingReplaced,
+    isOfFormerMesh,
+    isBeingReplaced: (node) =>
+      isOfFormerMesh(node) ? isBeingRestored(documents.mesh, node) : isBeingReplaced(node),
     seeing,
     seeingRule: (name) => ({ verb: "get", resource: "rules", name }),
     operating,

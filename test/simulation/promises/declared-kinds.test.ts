@@ -43,7 +43,6 @@ it("finds every declaration in a contract", () => {
     "deviceChanges",
     "deviceNames",
     "reportRevocations",
-    "restoreProgress",
   ];
   expect([...declared.map(({ exportedAs }) => exportedAs), ...internal].toSorted()).toEqual(
     declarations.toSorted(),

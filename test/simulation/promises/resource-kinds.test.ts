@@ -20,7 +20,6 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "device-name",
     "backup-schedule",
     "chosen-successor",
-    "restore-progress",
     "clock-policy",
     "debian-update-window",
     "deployment-backup-policy",

@@ -14,7 +14,7 @@ import { type BackupsOptions, type BackupsPorts, createModules } from "./modules
 import { oldCardProcedures } from "./old-cards.ts";
 import { backupProblemSource } from "./problems/problem-source.ts";
 import { backupProcedures, rekeyingProcedures } from "./procedures.ts";
-import { isBeingRestored, unrestoredNames } from "./records.ts";
+import { unrestoredNames } from "./records.ts";
 import { recoveryKeysOf } from "./secrets/sealing.ts";
 import { targetsBackup } from "./targets/restoring.ts";
 
@@ -26,8 +26,6 @@ export interface BackupsFeature extends Feature {
   readonly targetsAt: (place: string) => readonly { readonly id: string; readonly node: NodeId }[];
   /** See `unrestoredNames`. */
   readonly unrestoredNames: (part: string) => readonly string[];
-  /** See `isBeingRestored`. */
-  readonly isBeingRestored: (node: NodeId) => boolean;
   readonly recovery: Pick<Recovery, "recover">;
   readonly recoveryKeys: FeatureContext["recoveryKeys"];
   /** Seals the key of the root certificate to the kits that lack it. It logs a failure, and the next call tries again. */
@@ -44,15 +42,13 @@ export function backupsFeature(
 ): BackupsFeature {
   const modules = createModules(context, ports, options);
   const { clusters, deleted, directory, finisher, maker, schedule, targets, maintenance } = modules;
-  const { progress, successors, targetStore } = modules;
-  const { mesh } = context.documents;
-  const remaining = () => progress.current()?.remaining ?? [];
+  const { successors, targetStore } = modules;
   const targetsKind = [targetStore.resources, targetsBackup({ ...context, ...modules })] as const;
   const onChange = (): void => {
     maintenance.checkSoon();
     clusters.checkSoon();
   };
-  return withResources([schedule.store, targetsKind, progress.store, successors], {
+  return withResources([schedule.store, targetsKind, successors], {
     procedures: [
       ...backupProcedures({ ...context, ...ports, ...modules }),
       ...rekeyingProcedures({ ...context, ...ports, ...modules }, options),
@@ -81,14 +77,16 @@ export function backupsFeature(
     storage: backupStorage({ ...modules, withAuthority: ports.withAuthority }),
     targetsAt: (place) => modules.targets.all().filter((target) => target.place === place),
     unrestoredNames: (part) =>
-      unrestoredNames(mesh, remaining(), part, (name) => successors.find(name) !== undefined),
-    isBeingRestored: (node) => isBeingRestored(mesh, node, () => remaining().length > 0),
+      unrestoredNames(context.documents.mesh, part, (name) => successors.find(name) !== undefined),
     recovery: lazyRecovery(context, { kit: modules.kit, recoverAdmin: ports.recoverAdmin }, options),
     recoveryKeys: recoveryKeysOf(context, modules.kit),
     async sealRoot(authority) {
       if (!modules.kit.lacksRoot()) return;
       const { resealRoot } = await import("./kit/sealed-root.ts");
-      await resealRoot({ kit: modules.kit, mesh, trust: ports.trust }, authority).catch((error: unknown) =>
+      await resealRoot(
+        { kit: modules.kit, mesh: context.documents.mesh, trust: ports.trust },
+        authority,
+      ).catch((error: unknown) =>
         context.logger.warn({ error }, "Could not seal the root certificate's key for backups"),
       );
     },

@@ -6,5 +6,5 @@ export { MAX_BACKUP_CHARACTERS, type OpenedBackup, openBackup } from "./format/b
 export type { BackupsOptions, BackupsPorts } from "./modules.ts";
 export { type Move, moveFormat } from "./pending-restore.ts";
 export type { RestoreSecrets, RestoreTrial, TrialOutcome, TrialRequest, UnattendedRestore } from "./ports.ts";
-export { formerMeshNodes, restorationCollection } from "./records.ts";
+export { formerMeshNodes, isBeingRestored, restorationCollection } from "./records.ts";
 export type { NextMesh, Succession } from "./rekeying/succession.ts";

@@ -3,7 +3,6 @@ import { defineCollection } from "@pi-controller/document";
 import type { Feature } from "@pi-controller/feature";
 import type { BackupPart } from "@pi-controller/feature/backup";
 import { waitingStep } from "@pi-controller/feature/recovery";
-import { withResources } from "@pi-controller/feature/resources";
 import { TestMesh } from "@pi-controller/feature/testing";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { MeshError } from "@pi-controller/schema";
@@ -13,15 +12,15 @@ import { lostFileCopies, TAKEN_OVER } from "./lost-files.ts";
 import { LostNodes } from "./lost-nodes.ts";
 import { manifest } from "./manifest.ts";
 import { UnsignedLostNodes } from "./migrations/lost-nodes.ts";
-import { Progress } from "./restoring/progress.ts";
+import { storeProgress } from "./restoring/progress.ts";
 
 export const SHED = { id: sampleNodeId(9), name: "shed", labels: { room: "garden" }, model: null };
 export const RESERVATION = { node: SHED.id, resource: "GPIO17", name: "valve" };
 export const BACKUPS = { schedule: { everyHours: 24, keep: 14 } };
-export const SOURCE = { sha256: "0".repeat(64), stolen: false, signature: "" };
+const SOURCE = { sha256: "0".repeat(64), stolen: false, signature: "" };
 const SPREAD_MS = 1_000;
 
-type Backups = Feature & { readonly progress: Progress; readonly unsigned: UnsignedLostNodes };
+type Backups = Feature & { readonly unsigned: UnsignedLostNodes };
 
 /** Parts whose objects are only names. */
 function namedObjects() {
@@ -57,9 +56,8 @@ export async function restoredMesh({ foundingFormat }: { readonly foundingFormat
     features(given): { backups: Backups } {
       const view = { ...given.trust.view, authority, foundingFormat };
       const context = { ...given, parts, trust: { ...given.trust, view, observe: () => () => {} } };
-      const [progress, unsigned] = [new Progress(context), new UnsignedLostNodes(context)];
-      const services = [lostFileCopies(context), unsigned.service];
-      return { backups: withResources([progress.store], { progress, services, unsigned }) };
+      const unsigned = new UnsignedLostNodes(context);
+      return { backups: { services: [lostFileCopies(context), unsigned.service], unsigned } };
     },
   });
   await world.add("founder", "pi");
@@ -84,22 +82,15 @@ export async function restoredMesh({ foundingFormat }: { readonly foundingFormat
     lostNodes,
     world,
     replace: (name = "shed") => world.run(lostNodes.replaceWithSelf(name, "test")),
-    /** Signs the open steps at the founder. */
+    /** Stores the open steps at the founder. */
     listSteps: async (...ids: string[]) => {
-      const progress = { source: SOURCE, remaining: ids.map((id) => waitingStep(id, id)) };
-      await world.run(featuresAt("founder").progress.save(progress, world.caller({ at: "founder" })));
+      const progress = { source: SOURCE, remarks: [], coordinator: null };
+      const steps = ids.map((id) => waitingStep(id, id));
+      await world.run(storeProgress(contextAt("founder").documents.mesh, progress, steps));
       await world.clock.advance(SPREAD_MS);
     },
     /** Writes without a signature, as any member can. */
     putRecord: (name: string, key: string, record: Record<string, unknown>) =>
       world.run(collectionOf(name).put(key, record)),
-    /** @returns a function that deletes the records which the collection gets meanwhile, as any member can */
-    prepareDeletion: (name: string): (() => Promise<unknown>) => {
-      const keys = new Set<string>();
-      collectionOf(name).observe((changes) => {
-        for (const { id } of changes) keys.add(id);
-      });
-      return () => world.run(Promise.all([...keys].map((key) => collectionOf(name).delete(key))));
-    },
   };
 }

@@ -1,12 +1,10 @@
-import { firstEdit } from "@pi-controller/feature/resources";
 import { sampleNodeId } from "@pi-controller/runtime/testing";
 import { expect, it } from "vitest";
 import { storeBackupFile } from "./backup-maker.ts";
 import { contentOf } from "./format/mesh-content.ts";
 import { prepareLostNodes } from "./lost-files.ts";
-import { BACKUPS, RESERVATION, restoredMesh, SHED, SOURCE } from "./lost-nodes.fixture.ts";
+import { BACKUPS, RESERVATION, restoredMesh, SHED } from "./lost-nodes.fixture.ts";
 import { type LostNodeRecord, lostNodesCollection } from "./records.ts";
-import { restoreProgress } from "./restoring/progress.ts";
 import { withLostNodes } from "./restoring/unrestored.ts";
 
 const ATTIC = { id: sampleNodeId(8), name: "attic", labels: {}, model: null };
@@ -115,24 +113,6 @@ it.each([
   expect((await replace()).reservations).toBe(count);
   expect(taken).toHaveLength(3 * count);
   expect(lostNodes.all()).toHaveLength(2 - count);
-});
-
-it("starts no output of a stopped node after a member has deleted the restore's steps", async () => {
-  const { listSteps, prepareDeletion, replace, taken } = await restored();
-  const deleteSteps = prepareDeletion("resources/restore-progress");
-  await listSteps("emergency-stops/shed");
-  await deleteSteps();
-  expect((await replace()).problems).toEqual([expect.stringContaining("emergency stop")]);
-  expect(taken).toEqual([]);
-});
-
-it("starts no output while the successor cannot verify the restore's steps", async () => {
-  const { featuresAt, replace, taken, world } = await restored();
-  const signer = { node: world.node("founder").id, nowMs: 0, userName: "ada", sign: () => "unknown" };
-  const edit = firstEdit(restoreProgress, { source: SOURCE, remarks: [] }, signer);
-  await world.run(featuresAt("pi").progress.store.log.publish(edit));
-  await expect(replace()).rejects.toThrow("cannot verify the restore's steps");
-  expect(taken).toEqual([]);
 });
 
 it("does not rename a machine while no node that is up has the lost node's file", async () => {

@@ -9,8 +9,13 @@ import { MeshError, type NodeId, nodeNameSchema } from "@pi-controller/schema";
 import { type ReplacementResult, replaceLostNode } from "./contract/index.ts";
 import { type LostParts, lostPartsSchema, TAKEN_OVER } from "./lost-files.ts";
 import type { UnsignedLostNodes } from "./migrations/lost-nodes.ts";
-import { type ListedNode, lostNodesCollection, signedLostNodes, takeoversCollection } from "./records.ts";
-import type { Progress } from "./restoring/progress.ts";
+import {
+  type ListedNode,
+  lostNodesCollection,
+  signedLostNodes,
+  takeoversCollection,
+  unfinishedRestore,
+} from "./records.ts";
 
 /** A user's request has 8 s. */
 const FETCH_TIMEOUT_MS = 6_000;
@@ -18,8 +23,6 @@ const FETCH_TIMEOUT_MS = 6_000;
 const STOP_STEP = /^(?:earlier-)*emergency-stops\/(?<key>.+)$/;
 const AWAITS_STOP =
   "An emergency stop held its outputs, so the restore sets that stop first. Clear it when that is safe, and continue the restore";
-const UNVERIFIED_STEPS =
-  "This node cannot verify the restore's steps, which may include an emergency stop. Try again, or review them: pictl security signatures";
 
 /** The part of `backups.replace-node` that runs on the chosen machine. Only the user's own node can sign the rest. */
 export const takeOverLostNode = procedure({
@@ -38,7 +41,6 @@ export interface LostNodesComponents {
   readonly files: Pick<FileStore, "fetch">;
   readonly trust: Parameters<typeof signedLostNodes>[1];
   readonly unsigned: Pick<UnsignedLostNodes, "all" | "partsOf" | "withHistory">;
-  readonly progress: Pick<Progress, "current" | "store">;
   readonly roster: Pick<FeatureContext["roster"], "describeSelf">;
   readonly parts: () => readonly BackupPart[];
   /** Signs a node's labels as the calling user. */
@@ -94,7 +96,7 @@ export class LostNodes {
     const saved = await (node.file === undefined ? unsigned.withHistory(node) : this.partsOf(node));
     const update = { name, labels, ...(displayName === undefined ? {} : { displayName }) };
     await roster.describeSelf(update, { correlationId });
-    if (await this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
+    if (this.#awaitsStop(name)) return { reservations: 0, problems: [AWAITS_STOP] };
     const result = await this.#takeOverObjects(id, saved, open);
     const { problems } = result;
     if (problems.length === 0) await mesh.collection(lostNodesCollection).delete(id);
@@ -157,11 +159,9 @@ export class LostNodes {
     return (await Promise.all(byPart)).flat();
   }
 
-  async #awaitsStop(name: string): Promise<boolean> {
-    const { progress } = this.#components;
-    await progress.store.log.adopt();
-    if (progress.store.isContested()) throw new MeshError("UNAVAILABLE", UNVERIFIED_STEPS);
-    return (progress.current()?.remaining ?? [])
+  #awaitsStop(name: string): boolean {
+    const steps = unfinishedRestore(this.#components.mesh)?.remaining ?? [];
+    return steps
       .flatMap(({ id }) => STOP_STEP.exec(id)?.groups?.["key"] ?? [])
       .some((key) => key === name || !nodeNameSchema.safeParse(key).success);
   }

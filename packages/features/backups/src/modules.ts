@@ -24,11 +24,16 @@ import { MeshSource, type MeshSourceComponents } from "./mesh-source.ts";
 import { UnsignedLostNodes } from "./migrations/lost-nodes.ts";
 import { RestoreFinisher, type RestoreFinisherComponents } from "./pending-restore.ts";
 import type { ClusterSource, K3sSnapshots, PinRestores, RestoreTrial, UnattendedRestore } from "./ports.ts";
-import { MESH, type RestoreProgress, restorationCollection } from "./records.ts";
+import {
+  MESH,
+  type RestoreProgress,
+  restorationCollection,
+  restoreProgressCollection,
+  unfinishedRestore,
+} from "./records.ts";
 import type { Succession } from "./rekeying/succession.ts";
 import { adoptRestoreSource } from "./restore-source.ts";
 import type { MeshRestore } from "./restoring/mesh-restore.ts";
-import { Progress } from "./restoring/progress.ts";
 import { unrestoredPart, withLostNodes } from "./restoring/unrestored.ts";
 import { Schedule, type ScheduleComponents } from "./schedule.ts";
 import { collectSecrets } from "./secrets/collecting.ts";
@@ -79,7 +84,6 @@ export interface BackupModules {
   readonly directory: Directory;
   readonly finisher: RestoreFinisher;
   readonly restore: LazyService<MeshRestore>;
-  readonly progress: Progress;
   readonly unrestored: BackupPart;
   readonly kit: EmergencyKit;
   readonly source: MeshSource;
@@ -168,7 +172,7 @@ export function createModules(
     ...shared,
     ...modules,
     clusters: clusters.clusterDirectory,
-    restoreSource: () => lost.progress.unfinished()?.source.sha256,
+    restoreSource: () => unfinishedRestore(documents.mesh)?.source.sha256,
     isScheduleUnreadable: () => schedule.file.isUnreadable,
     remindOfKit: () =>
       remindOfKit({
@@ -196,36 +200,43 @@ export function createModules(
 function lostNodeModules(
   context: FeatureContext<typeof manifest>,
   ports: BackupsPorts,
-): Pick<BackupModules, "lostNodes" | "progress" | "unsigned"> {
+): Pick<BackupModules, "lostNodes" | "unsigned"> {
   const { mesh, own } = context.documents;
   const unsigned = new UnsignedLostNodes({ ...context, ...ports });
-  const shared = { unsigned, progress: new Progress(context) };
-  return { ...shared, lostNodes: new LostNodes({ ...context, ...ports, ...shared, mesh, own }) };
+  return { unsigned, lostNodes: new LostNodes({ ...context, ...ports, mesh, own, unsigned }) };
 }
 
 function restoreModules(
   context: FeatureContext<typeof manifest>,
   ports: BackupsPorts,
-  modules: Pick<BackupModules, "directory" | "lostNodes" | "progress">,
+  modules: Pick<BackupModules, "directory" | "lostNodes">,
 ): Pick<BackupModules, "restore" | "successors" | "unrestored"> & {
   readonly signedRestore: RestoreFinisherComponents["signedRestore"];
 } {
-  const { state, trust } = context;
+  const {
+    documents: { mesh },
+    nodes,
+    state,
+    trust,
+  } = context;
   const isGenuine = (source: RestoreProgress["source"]): boolean =>
     isSigned("restore source", source, trust.view.authority);
-  const successors = createSuccessors(context, modules.progress);
-  const components = { ...context, ...ports, ...modules, isGenuine, successors };
+  const successors = createSuccessors(context);
+  const components = { ...context, ...ports, ...modules, isGenuine, mesh, successors };
   const restore = new LazyService("restore", async () => {
     const module = await import("./restoring/mesh-restore.ts");
     return new module.MeshRestore({ ...components, meshId: trust.view.meshId });
   });
+  const hasShare = (): boolean =>
+    state.exists("restoreContent") ||
+    mesh.collection(restoreProgressCollection).get(MESH)?.coordinator === nodes.self;
   return {
     restore,
     successors,
     unrestored: unrestoredPart(components),
     async signedRestore() {
       const { report } = ports.trial;
-      if (report === undefined) return state.exists("restoreContent") ? restore.load() : undefined;
+      if (report === undefined) return hasShare() ? restore.load() : undefined;
       const { trialRestore } = await import("./trial/trial-restore.ts");
       return trialRestore({ ...ports, ...context, ...modules }, report);
     },

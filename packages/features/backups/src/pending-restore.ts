@@ -98,7 +98,7 @@ export interface RestoreFinisherComponents {
   readonly files: Pick<FileStore, "add">;
   readonly successors: Pick<Successors["log"], "publish">;
   readonly schedule: Pick<Schedule, "restore">;
-  /** Undefined unless this node has founded the mesh from a backup, and the restore's first run is not over. */
+  /** Undefined unless this node has a share in a restore that is not over. */
   readonly signedRestore: () => Promise<Pick<MeshRestore, "plan" | "resume" | "savedParts"> | undefined>;
   /** See `adoptRestoreSource`. */
   readonly adopt: (source: RestoreSource, options: AdoptOptions) => Promise<void>;
@@ -217,7 +217,7 @@ export class RestoreFinisher implements Service {
     const saved = signedRestore?.savedParts() ?? pending.parts ?? {};
     const skippedParts = await this.#restoreParts({ ...saved, clusters: pending.clusters });
     // The steps say which lost nodes must wait for an emergency stop, so they are listed before those nodes.
-    await signedRestore?.plan(this.#stopped.signal);
+    await signedRestore?.plan();
     await unsigned.publish(pending, saved);
     for (const { text } of pending.lost) await storeBackupFile(files, text, this.#stopped.signal);
     await mesh.transact((transaction) => {

@@ -29,6 +29,7 @@ function restoring({ chosenFor = [], movedAs = "", problems = [], tookOver = [] 
       },
     },
     documents: {
+      mesh: { collection: () => ({ get: () => ({}), all: () => [{}] }) },
       node: () => ({ collection: () => takeovers }),
     },
     lostNodes: { all: () => [SHED], signLabels: changes.signLabels },
@@ -40,7 +41,6 @@ function restoring({ chosenFor = [], movedAs = "", problems = [], tookOver = [] 
         joinTokens: new Map([["move", { label: moveTokenLabel(movedAs), ticket: {} }]]),
       },
     },
-    progress: { unfinished: () => ({}) },
     successors: {
       all: () => choices,
       find: (name: string) => choices.find((each) => each.name === name),

@@ -9,7 +9,13 @@ import { takeOverLostNode } from "./lost-nodes.ts";
 import { problemOf } from "./maintenance-rules.ts";
 import type { manifest } from "./manifest.ts";
 import type { BackupModules, BackupsOptions, BackupsPorts } from "./modules.ts";
-import { MESH, restorationCollection, takeoversCollection } from "./records.ts";
+import {
+  MESH,
+  restorationCollection,
+  restoreProgressCollection,
+  takeoversCollection,
+  unfinishedRestore,
+} from "./records.ts";
 import type { Rekeying, RekeyingComponents } from "./rekeying/rekeying.ts";
 import { hasMovedAs } from "./successors.ts";
 import { targetProcedures } from "./targets/procedures.ts";
@@ -56,9 +62,9 @@ export function backupProcedures(components: BackupProceduresComponents): readon
 }
 
 function restoreProcedures(components: BackupProceduresComponents): readonly Implementation[] {
-  const { clock, lostNodes, progress, restore } = components;
+  const { clock, documents, lostNodes, restore } = components;
   const continueRestore = async (call: CallContext): Promise<void> => {
-    if (progress.unfinished() !== undefined) (await restore.load()).continueWithoutSecrets(call);
+    if (unfinishedRestore(documents.mesh) !== undefined) (await restore.load()).continueWithoutSecrets(call);
   };
   return [
     implement(contract.getRestore, async (_, call) => (await restore.load()).status(call)),
@@ -88,7 +94,7 @@ export async function replaceNode(
   request: { readonly lostNode: string; readonly node: NodeId },
   call: CallContext,
 ): Promise<contract.ReplacementResult> {
-  const { calls, documents, lostNodes, makeWayFor, nodes, progress, successors } = components;
+  const { calls, documents, lostNodes, makeWayFor, nodes, successors } = components;
   const { lostNode, node } = request;
   const lost = lostNodes.all().find(({ name }) => name === lostNode);
   const successor =
@@ -109,7 +115,9 @@ export async function replaceNode(
   }
   // A machine has taken over without a signed choice if the request for that was interrupted, or came before choices were signed.
   const lacksOnlyChoice =
-    progress.unfinished() !== undefined && successor === undefined && nodes.nameOf(node) === lostNode;
+    unfinishedRestore(documents.mesh) !== undefined &&
+    successor === undefined &&
+    nodes.nameOf(node) === lostNode;
   // It is signed first, so that nothing changes for a login that cannot sign.
   const choice = await successors.prepare({ name: lostNode, node }, call);
   if (lost !== undefined) await makeWayFor(node, lost, call);
@@ -166,7 +174,7 @@ export function rekeyingProcedures(
 }
 
 async function listBackups(components: BackupProceduresComponents): Promise<contract.BackupList> {
-  const { directory, documents, lostNodes, now, parts, progress, restore } = components;
+  const { directory, documents, lostNodes, now, parts } = components;
   const { clusterDirectory } = components.clusters;
   const kit = await components.kit.current();
   const schedule = components.schedule.current();
@@ -186,13 +194,19 @@ async function listBackups(components: BackupProceduresComponents): Promise<cont
     targets,
     lostNodes: lostNodes.all().map((record) => contract.lostNodeSchema.parse(record)),
     restoredFrom: documents.mesh.collection(restorationCollection).get(MESH) ?? null,
-    ...((restore.loaded?.isListed ?? progress.current()) && { hasRestoreStatus: true }),
+    ...(hasRestoreStatus(components) && { hasRestoreStatus: true }),
     parts: restorableParts(parts()).map(({ description, name, needsPassword }) => ({
       name,
       description,
       ...(needsPassword === true && { needsPassword }),
     })),
   };
+}
+
+function hasRestoreStatus({ documents, restore }: BackupProceduresComponents): boolean {
+  return (
+    restore.loaded?.isListed ?? documents.mesh.collection(restoreProgressCollection).get(MESH) !== undefined
+  );
 }
 
 /** Deletes a backup of the mesh together with its clusters' files, or the file of one cluster alone. */

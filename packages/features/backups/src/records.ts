@@ -1,6 +1,13 @@
 import { defineCollection, type ReadonlyDocument } from "@pi-controller/document";
 import { type SavedNode, savedNodeSchema } from "@pi-controller/feature/backup";
-import { type NodeId, nodeIdSchema, sha256Schema, timestampSchema, ulidSchema } from "@pi-controller/schema";
+import {
+  type NodeId,
+  nodeIdSchema,
+  recoveryStepSchema,
+  sha256Schema,
+  timestampSchema,
+  ulidSchema,
+} from "@pi-controller/schema";
 import type { TrustView } from "@pi-controller/trust";
 import * as z from "zod";
 import { savedClusterIdSchema } from "./contract/cluster-backup.ts";
@@ -9,6 +16,7 @@ import {
   backupSummarySchema,
   lostNodeSchema,
   type RestoreStatus,
+  restoreStatusSchema,
   targetViewSchema,
   trialSchema,
 } from "./contract/index.ts";
@@ -79,9 +87,36 @@ export const signedSourceSchema = z.object({
   stolen: z.boolean(),
   signature: z.string().max(200),
 });
-/** See `restoring/progress.ts`. */
-export interface RestoreProgress extends Pick<RestoreStatus, "remaining" | "remarks"> {
-  readonly source: z.infer<typeof signedSourceSchema>;
+const restoreProgressSchema = restoreStatusSchema.pick({ remarks: true }).extend({
+  source: signedSourceSchema,
+  /** The node that is working on the steps. */
+  coordinator: nodeIdSchema.nullable(),
+});
+export type RestoreProgress = z.infer<typeof restoreProgressSchema>;
+/** What is left of a restore, until an admin dismisses it: key `mesh` of the mesh document. */
+export const restoreProgressCollection = defineCollection({
+  name: "restore-progress",
+  backup: { part: "unrestored" },
+  schema: restoreProgressSchema,
+});
+
+/** The steps that are not done yet, by the hash of their id. One record could not hold those of a large mesh. */
+export const restoreStepsCollection = defineCollection({
+  name: "restore-steps",
+  backup: { part: "unrestored" },
+  schema: recoveryStepSchema,
+});
+
+/** @returns undefined unless a restore has steps left */
+export function unfinishedRestore(
+  mesh: ReadonlyDocument,
+): (RestoreProgress & Pick<RestoreStatus, "remaining">) | undefined {
+  const progress = mesh.collection(restoreProgressCollection).get(MESH);
+  const remaining = mesh
+    .collection(restoreStepsCollection)
+    .all()
+    .toSorted((one, other) => (one.id < other.id ? -1 : 1));
+  return progress === undefined || remaining.length === 0 ? undefined : { ...progress, remaining };
 }
 
 /**
@@ -90,7 +125,6 @@ export interface RestoreProgress extends Pick<RestoreStatus, "remaining" | "rema
  */
 export function unrestoredNames(
   mesh: ReadonlyDocument,
-  remaining: RestoreProgress["remaining"],
   part: string,
   hasSuccessor: (lostNode: string) => boolean,
 ): string[] {
@@ -101,7 +135,7 @@ export function unrestoredNames(
       .collection(lostNodesCollection)
       .all()
       .every(({ name }) => name !== node);
-  return remaining
+  return (unfinishedRestore(mesh)?.remaining ?? [])
     .flatMap(({ id }) => {
       const own = id.replace(/^(?:earlier-)+/, "");
       return own.startsWith(`${part}/`) ? [own.slice(part.length + 1)] : [];
@@ -160,10 +194,11 @@ export function formerMeshNodes(mesh: ReadonlyDocument): readonly NodeId[] {
   return rekeyingNode === undefined ? nodes : [];
 }
 
-/** Whether the restore may still bring back devices or rules of a node, which must be one of the `formerMeshNodes`. */
-export function isBeingRestored(mesh: ReadonlyDocument, node: NodeId, hasSteps: () => boolean): boolean {
-  if (!formerMeshNodes(mesh).includes(node)) return false;
-  return mesh.collection(lostNodesCollection).get(node) !== undefined || hasSteps();
+/** Whether the restore may still bring back devices or rules of one of the `formerMeshNodes`. */
+export function isBeingRestored(mesh: ReadonlyDocument, node: NodeId): boolean {
+  return (
+    mesh.collection(lostNodesCollection).get(node) !== undefined || unfinishedRestore(mesh) !== undefined
+  );
 }
 
 /** Twice the highest `keep`, with room for the backups that stay for other reasons. */

@@ -8,9 +8,7 @@ import { chosenSuccessors, createSuccessors } from "./successors.ts";
 describeKind(chosenSuccessors, async () => {
   const mesh = new TestMesh({
     manifests: [manifest],
-    features: (context) => ({
-      backups: withResources([createSuccessors(context, { unfinished: () => undefined })], {}),
-    }),
+    features: (context) => ({ backups: withResources([createSuccessors(context)], {}) }),
   });
   await mesh.add("a", "b");
   const choice = (number: number) => ({ name: "shed", node: sampleNodeId(number) });

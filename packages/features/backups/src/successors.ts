@@ -6,8 +6,7 @@ import { defineResource } from "@pi-controller/procedures/resource";
 import { type NodeId, nodeIdSchema, nodeNameSchema } from "@pi-controller/schema";
 import { moveTokenLabel, type Trust } from "@pi-controller/trust";
 import * as z from "zod";
-import { MAX_FORMER_NODES } from "./records.ts";
-import type { Progress } from "./restoring/progress.ts";
+import { MAX_FORMER_NODES, unfinishedRestore } from "./records.ts";
 
 /**
  * A choice is signed, because a restore hands the chosen machine the lost node's jobs, secrets and grants in an admin's name.
@@ -35,12 +34,9 @@ type Choice = z.infer<typeof chosenSuccessors.spec>;
 
 export type Successors = ResourceStore<Choice>;
 
-export function createSuccessors(
-  context: ResourceContext,
-  progress: Pick<Progress, "unfinished">,
-): Successors {
-  const { nodes } = context;
-  const isRestoring = (): boolean => progress.unfinished() !== undefined;
+export function createSuccessors(context: ResourceContext): Successors {
+  const { documents, nodes } = context;
+  const isRestoring = (): boolean => unfinishedRestore(documents.mesh) !== undefined;
   return new ResourceStore<Choice>(context, chosenSuccessors, {
     describe: ({ name, node }) => `Choice of ${nodes.nameOf(node)} to replace the lost node ${name}`,
     // A mesh has at most one restore. Afterwards, a choice only vouches for a name that its node still has, and needs no review.

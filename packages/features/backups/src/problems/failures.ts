@@ -9,7 +9,7 @@ import { kitAdvice } from "../contract/kit-advice.ts";
 import { failedClusters, failedTrialText, untestedText } from "../maintenance-rules.ts";
 import type { BackupModules } from "../modules.ts";
 import type { BackupNodes } from "../ports.ts";
-import { MESH, restorationCollection } from "../records.ts";
+import { MESH, restorationCollection, unfinishedRestore } from "../records.ts";
 import { ABOUT_BACKUPS, TARGETS_MANUAL } from "./about-backups.ts";
 
 export interface ProblemComponents {
@@ -23,7 +23,6 @@ export interface ProblemComponents {
   readonly maintenance: Pick<BackupModules["maintenance"], "copyFailure" | "failure">;
   readonly nodes: Pick<BackupNodes, "all" | "nameOf" | "self">;
   readonly now: () => number;
-  readonly progress: Pick<BackupModules["progress"], "unfinished">;
   readonly schedule: Pick<BackupModules["schedule"], "current">;
   readonly targets: Pick<BackupModules["targets"], "all" | "atHome" | "hasExternal" | "removalProblem">;
 }
@@ -212,8 +211,8 @@ function* stuckRestore({ finisher, nodes }: ProblemComponents): Iterable<Wording
   };
 }
 
-function* remainingSteps({ directory, progress }: ProblemComponents): Iterable<Wording> {
-  const restore = progress.unfinished();
+function* remainingSteps({ directory, documents }: ProblemComponents): Iterable<Wording> {
+  const restore = unfinishedRestore(documents.mesh);
   if (restore === undefined) return;
   const source = directory.all().find(({ sha256 }) => sha256 === restore.source.sha256);
   const key = source?.recipient === ADMINS ? "" : " and, after a restart or an hour, the kit's key";

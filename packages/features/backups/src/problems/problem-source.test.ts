@@ -14,6 +14,7 @@ import {
   type TargetRecord,
   targetsCollection,
 } from "../records.ts";
+import { storeProgress } from "../restoring/progress.ts";
 import { openTarget } from "../targets/open-target.ts";
 import { TargetStore } from "../targets/target-store.ts";
 import { Targets } from "../targets/targets.ts";
@@ -45,7 +46,6 @@ async function setUp(...others: string[]) {
     lostNodes: { all: () => [] },
     maintenance: { copyFailure: undefined, failure: undefined },
     now: () => 0,
-    progress: { unfinished: () => undefined },
     schedule: { current: () => ({ everyHours: 24, keep: 2 }) },
     targets: new Targets({ ...context, ...ports, documentOf: (node) => documents.node(node) }),
   };
@@ -180,7 +180,7 @@ it.each([
   [ADMINS, "your password. "],
   ["age1kit", "the kit's key. "],
 ])("says what continuing the restore of a backup for %s takes", async (recipient, needed) => {
-  const { problems } = await setUp("b");
+  const { documents, problems } = await setUp("b");
   const source = { sha256: "0".repeat(64), stolen: false, signature: "" };
   const step = {
     id: "devices/pump",
@@ -189,11 +189,11 @@ it.each([
     problem: null,
     operation: null,
   } as const;
-  const progress = { unfinished: () => ({ source, remarks: [], remaining: [step] }) };
+  await storeProgress(documents.mesh, { source, remarks: [], coordinator: null }, [step]);
   const listed = oneBackup("passed")
     .all()
     .map((each) => ({ ...each, recipient, sha256: source.sha256 }));
-  expect(await problems({ directory: { all: () => listed }, progress })).toMatchObject([
+  expect(await problems({ directory: { all: () => listed } })).toMatchObject([
     { remedy: expect.stringContaining(needed) },
   ]);
 });

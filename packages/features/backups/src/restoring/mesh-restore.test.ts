@@ -21,7 +21,7 @@ import type { LostNodeRecord } from "../records.ts";
 import { chosenSuccessors, createSuccessors, type Successors } from "../successors.ts";
 import { layersOf, restoreContentFormat } from "./content.ts";
 import { MeshRestore } from "./mesh-restore.ts";
-import { Progress } from "./progress.ts";
+import { storeProgress } from "./progress.ts";
 import { type RestoreWork, restoreSources, type SourceComponents } from "./sources.ts";
 import { UNRESTORED } from "./unrestored.ts";
 
@@ -57,6 +57,7 @@ class Objects {
   readonly applied: string[] = [];
   readonly refused = new Set<string>();
   readonly hanging = new Set<string>();
+  readonly released = Promise.withResolvers<void>();
   readonly requests: PartRestoreRequest[] = [];
   /** Each key cannot be restored before its value. */
   readonly needs = new Map<string, string>();
@@ -87,7 +88,7 @@ class Objects {
   }
 
   async #add(name: string): Promise<void> {
-    if (this.hanging.delete(name)) await Promise.withResolvers().promise;
+    if (this.hanging.delete(name)) await this.released.promise;
     const needed = this.needs.get(name);
     if (this.refused.has(name) || (needed !== undefined && !this.present.has(needed)))
       throw new MeshError("FAILED_PRECONDITION", `${name} was refused`);
@@ -111,24 +112,20 @@ async function found(file: string, { stolen = false } = {}) {
   const objects = new Objects();
   const lost: LostNodeRecord[] = [];
   const logOut = vi.fn(async () => {});
+  const logIn = vi.fn(async () => {});
   const typed = [{ kitKey: kit.identity, password: TEST_PASSWORD }];
-  type Backups = Feature & {
-    readonly progress: Progress;
-    readonly restore: MeshRestore;
-    readonly successors: Successors;
-  };
+  type Backups = Feature & { readonly restore: MeshRestore; readonly successors: Successors };
   const mesh: TestMesh<typeof manifest, { backups: Backups }> = new TestMesh({
     manifests: [manifest],
     features(context) {
       const { calls } = context;
-      const progress = new Progress(context);
-      const successors = createSuccessors(context, progress);
+      const successors = createSuccessors(context);
       const restore = new MeshRestore({
         ...context,
         successors,
         lostNodes: { all: () => lost, signLabels: async () => {} },
-        state: memoryState(manifest, card),
-        progress,
+        state: memoryState(manifest, context.nodes.self === "node-id-pi" ? card : new MemoryDisk()),
+        mesh: context.documents.mesh,
         meshId: MESH_ID,
         parts: () => objects.parts,
         auditedCalls: calls,
@@ -137,30 +134,30 @@ async function found(file: string, { stolen = false } = {}) {
         withAuthority: () => Promise.reject(new Error("The kit opens this backup")),
         unattended: {
           takeSecrets: () => typed.pop(),
-          logIn: async () => ({ calls, context: mesh.caller(), logOut }),
+          logIn: () => logIn().then(() => ({ calls, context: mesh.caller(), logOut })),
         },
       });
-      const own = { services: [restore], progress, restore, successors };
-      return { backups: withResources([progress.store, successors], own) };
+      return { backups: withResources([successors], { services: [restore], restore, successors }) };
     },
   });
   await mesh.add("pi");
   const restore = () => mesh.peer("pi").features.backups.restore;
   const successors = () => mesh.peer("pi").features.backups.successors;
-  const progress = () => mesh.peer("pi").features.backups.progress;
   const settle = () => mesh.clock.advance(60_000);
   async function begin() {
-    await mesh.run(restore().plan());
+    await restore().plan();
     restore().resume();
     await settle();
   }
   return {
+    mesh,
     objects,
+    logIn,
     logOut,
     restore,
     begin,
     status: (user = "ada") => restore().status(mesh.caller({ user })),
-    dismiss: () => mesh.run(restore().dismiss(mesh.caller())),
+    dismiss: () => restore().dismiss(mesh.caller()),
     open: () =>
       restore()
         .status(mesh.caller())
@@ -176,9 +173,9 @@ async function found(file: string, { stolen = false } = {}) {
     },
     isOnCard: () => stored().exists(),
     secretsOnCard: async () => (await stored().read())?.layers[0]?.secrets.map(({ content }) => content),
-    dismissElsewhere: () => mesh.run(progress().save({}, mesh.caller())),
-    listAgain: (remaining: RestoreStatus["remaining"]) =>
-      mesh.run(progress().save({ source, remaining }, mesh.caller())),
+    dismissElsewhere: () => storeProgress(mesh.node("pi").documents.mesh, undefined, []),
+    listAgain: (steps: RestoreStatus["remaining"]) =>
+      storeProgress(mesh.node("pi").documents.mesh, { source, remarks: [], coordinator: null }, steps),
     killAndStart: async () => {
       mesh.crash("pi");
       await mesh.start("pi");
@@ -435,4 +432,54 @@ it("sets emergency stops before it takes over lost nodes, and everything else af
     "rules",
     "earlier-rules",
   ]);
+});
+
+it("lets no other node continue or dismiss a restore that is running", async () => {
+  const { begin, mesh, objects } = await found(await backupOf(HOUSE));
+  await mesh.add("other");
+  objects.hanging.add("frost");
+  await begin();
+  const [{ restore }, call] = [mesh.peer("other").features.backups, mesh.caller({ at: "other" })];
+  expect(restore.status(call).state).toBe("running");
+  const secrets = { kitKey: kit.identity, password: TEST_PASSWORD };
+  await expect(restore.continue(secrets, call)).rejects.toMatchObject({ code: "ABORTED" });
+  await expect(restore.dismiss(call)).rejects.toMatchObject({ code: "ABORTED" });
+});
+
+it("does not repeat a step that a node which held the founder for dead has finished", async () => {
+  const { begin, mesh, objects, open, restore, wait } = await found(await backupOf(HOUSE));
+  await mesh.add("other");
+  objects.refused.add("sync");
+  objects.hanging.add("frost");
+  await begin();
+  objects.refused.clear();
+  mesh.setSeenAs("pi", "dead", { by: "other" });
+  const secrets = { kitKey: kit.identity, password: TEST_PASSWORD };
+  await mesh.peer("other").features.backups.restore.continue(secrets, mesh.caller({ at: "other" }));
+  await wait(60_000);
+  expect(objects.present.delete("sync")).toBe(true);
+  objects.released.resolve();
+  await wait(60_000);
+  expect([objects.present.has("sync"), open()]).toEqual([false, []]);
+  expect(restore().status(mesh.caller()).state).toBe("done");
+});
+
+it("erases the decrypted backup, and can be continued, if its token has expired before the first run", async () => {
+  const { begin, continueWith, isOnCard, logIn, status } = await found(await backupOf(HOUSE));
+  logIn.mockRejectedValue(new MeshError("UNAUTHENTICATED", "The token has expired"));
+  await begin();
+  expect([isOnCard(), status().state]).toEqual([false, "incomplete"]);
+  await continueWith(kit.identity);
+  expect(status().state).toBe("done");
+});
+
+it("notes the steps that are done for a caller who cannot sign", async () => {
+  const { begin, mesh, objects, open, restore, wait } = await found(await backupOf(HOUSE));
+  objects.refused.add("sync");
+  await begin();
+  objects.refused.clear();
+  const signIntent = () => Promise.reject(new MeshError("PERMISSION_DENIED", "This login cannot sign"));
+  restore().continueWithoutSecrets(mesh.caller({ context: { signIntent } }));
+  await wait(60_000);
+  expect([objects.applied.at(-1), open()]).toEqual(["sync", []]);
 });

@@ -1,12 +1,13 @@
 // Loaded only in a mesh that was restored.
 import { hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import type { WritableDocument } from "@pi-controller/document";
 import type { FeatureContext } from "@pi-controller/feature";
 import type { PartRestoreRequest } from "@pi-controller/feature/backup";
 import { isOpen, outlastingRequest, RecoveryRun, type Step } from "@pi-controller/feature/recovery";
 import type { StateValue } from "@pi-controller/feature/state";
 import type { CallContext } from "@pi-controller/procedures";
-import { abortable, SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
+import { SerialQueue, type Service, SingleTimer, Subscriptions } from "@pi-controller/runtime";
 import { fieldError, HOUR_MS, MeshError } from "@pi-controller/schema";
 import { ADMINS, type RestoreStatus } from "../contract/index.ts";
 import type { Directory, Listed } from "../directory.ts";
@@ -14,10 +15,16 @@ import { openBackup } from "../format/backup-file.ts";
 import { type SavedParts, wholeParts } from "../format/mesh-content.ts";
 import type { manifest } from "../manifest.ts";
 import type { RestoreSecrets, TokenLogin, UnattendedRestore } from "../ports.ts";
-import type { RestoreProgress } from "../records.ts";
+import {
+  MESH,
+  type RestoreProgress,
+  restoreProgressCollection,
+  restoreStepsCollection,
+  unfinishedRestore,
+} from "../records.ts";
 import { readTypedKey, type TypedKeyComponents } from "../typed-key.ts";
 import { type Layer, layersOf, type RestoreContent, restoreContentFormat } from "./content.ts";
-import type { Progress } from "./progress.ts";
+import { storeProgress } from "./progress.ts";
 import {
   chosenSuccessor,
   exposedSecrets,
@@ -41,7 +48,7 @@ export interface MeshRestoreComponents
     >,
     Pick<SourceComponents, "lostNodes" | "parts" | "successors">,
     TypedKeyComponents {
-  readonly progress: Progress;
+  readonly mesh: WritableDocument;
   readonly meshId: string;
   readonly auditedCalls: PartRestoreRequest["calls"];
   readonly directory: Pick<Directory, "all" | "pathOf">;
@@ -82,10 +89,11 @@ export class MeshRestore implements Service {
   }
 
   async start(): Promise<void> {
+    const steps = this.#components.mesh.collection(restoreStepsCollection);
     // Any node may finish or dismiss the restore.
     this.#subscriptions.add(
-      this.#components.progress.store.observe(() => {
-        if (this.#remaining().length === 0) this.#decrypted = this.#kit = undefined;
+      steps.observe(() => {
+        if (steps.all().length === 0) this.#decrypted = this.#kit = undefined;
       }),
     );
     const content = await this.#file.read();
@@ -111,19 +119,20 @@ export class MeshRestore implements Service {
   }
 
   /** Lists the steps of a restore that this node has founded, unless they are listed already. */
-  async plan(signal?: AbortSignal): Promise<void> {
-    const { progress, unattended } = this.#components;
+  async plan(): Promise<void> {
+    const { mesh, nodes } = this.#components;
     const content = this.#stored();
     if (content === undefined || this.#progress() !== undefined) return;
-    const { layers, source, token } = content;
+    const { layers, source } = content;
     const remarks = [...content.remarks, ...(source.stolen ? exposedSecrets(this.#components, layers) : [])];
-    const { context } = await abortable(unattended.logIn(token), signal);
-    await progress.save({ source, remarks, remaining: firstSteps(this.#components, layers) }, context);
+    const remaining = firstSteps(this.#components, layers);
+    await storeProgress(mesh, { source, remarks, coordinator: nodes.self }, remaining);
   }
 
   /** Does the steps in the name of the admin who founded the mesh. Call it at each start of the peer. */
   resume(): void {
     const secrets = this.#components.unattended.takeSecrets();
+    // Without the file, the restart has cut off a later run, and this node only gives up its turn.
     this.#enqueue(async () => {
       const stored = this.#stored();
       if (stored !== undefined) await this.#runWithToken(stored, secrets);
@@ -181,6 +190,7 @@ export class MeshRestore implements Service {
     const file = await this.#readSource(source);
     const key = await readTypedKey(this.#components, { file, kitKey: given }, call);
     const content = { source, layers: await layersOf(await openBackup(file, key, "kitKey"), key) };
+    if (this.#isRunningElsewhere()) throw stillRunning();
     const kitKey = hasKit ? given : key.identity;
     if (typed !== undefined || !hasKit) this.#keep(kitKey, call);
     this.#enqueue(() => this.#attempt({ calls, content, context: call, kitKey, password }));
@@ -189,6 +199,7 @@ export class MeshRestore implements Service {
 
   /** Does the steps that need no password, if this node still has the decrypted backup. */
   continueWithoutSecrets(call: CallContext): void {
+    if (this.#isRunningElsewhere()) return;
     this.#enqueue(async () => {
       const content = this.#decrypted;
       if (content !== undefined)
@@ -203,7 +214,7 @@ export class MeshRestore implements Service {
 
   async dismiss(call: CallContext): Promise<void> {
     if (this.status(call).state === "running") throw stillRunning();
-    await this.#components.progress.save({}, call);
+    await storeProgress(this.#components.mesh, undefined, []);
   }
 
   #keep(key: string, { requester }: CallContext): void {
@@ -216,7 +227,7 @@ export class MeshRestore implements Service {
   }
 
   #enqueue(work: () => Promise<void>): void {
-    const { logger } = this.#components;
+    const { logger, nodes } = this.#components;
     const { signal } = this.#stopping;
     const warn = (error: unknown): void => {
       if (!signal.aborted) logger.warn({ error }, "The restore was interrupted");
@@ -224,6 +235,8 @@ export class MeshRestore implements Service {
     this.#queued++;
     void this.#queue.run(async () => {
       await work().catch(warn);
+      if (signal.aborted) return;
+      if (this.#progress()?.coordinator === nodes.self) await this.#update({ coordinator: null }).catch(warn);
       this.#run = undefined;
       this.#queued--;
     });
@@ -242,17 +255,29 @@ export class MeshRestore implements Service {
     } as const;
     const ids = remaining.map(({ id }) => id);
     const work = { ids, layers, request, remark: (text: string) => void remarks.add(text) };
-    this.#run = new RecoveryRun(this.#components, {
+    const overtaken = new AbortController();
+    const run = new RecoveryRun(this.#components, {
       sources: restoreSources(this.#components, work),
       steps: remaining,
-      signal: this.#stopping.signal,
+      signal: AbortSignal.any([this.#stopping.signal, overtaken.signal]),
       store: async (steps) => {
-        const next = { ...this.#requireProgress(), remarks: [...remarks], remaining: [...steps] };
-        await this.#components.progress.save(next, request.context);
+        await this.#update({ remarks: [...remarks] }, steps);
         await this.#eraseUsedSecrets(steps);
       },
     });
-    await this.#run.run();
+    this.#run = run;
+    // A node that holds this one for dead may finish a step. Repeating it would undo what users have changed since.
+    const unobserve = this.#components.mesh.collection(restoreStepsCollection).observe((changes) => {
+      const gone = new Set(changes.flatMap(({ id, value }) => (value === undefined ? [id] : [])));
+      if (run.steps.some((step) => isOpen(step) && gone.has(hash("sha256", step.id))))
+        overtaken.abort(new MeshError("ABORTED", "Another node has continued or dismissed the restore"));
+    });
+    try {
+      await this.#update({ coordinator: this.#components.nodes.self });
+      await run.run();
+    } finally {
+      unobserve();
+    }
   }
 
   /** The first run may take hours, as it waits for the apps' data. */
@@ -281,8 +306,7 @@ export class MeshRestore implements Service {
   }
 
   #stateOf(remaining: readonly Step[]): RestoreStatus["state"] {
-    if (this.#queued > 0 || this.#stored() !== undefined || remaining.some((step) => this.#isUnderway(step)))
-      return "running";
+    if (this.#queued > 0 || this.#stored() !== undefined || this.#isRunningElsewhere()) return "running";
     if (remaining.length === 0) return "done";
     const lost = this.#components.lostNodes.all();
     return lost.some(({ name }) => chosenSuccessor(this.#components, name) === undefined)
@@ -290,11 +314,10 @@ export class MeshRestore implements Service {
       : "incomplete";
   }
 
-  /** Other nodes know of a run only through its operations. Two runs at once do no harm, because each compares first. */
-  #isUnderway({ operation }: Step): boolean {
-    if (operation === null) return false;
-    const { items } = this.#components.operations.list({ limit: 200 });
-    return items.some(({ endedAt, id }) => id === operation && endedAt === null);
+  #isRunningElsewhere(): boolean {
+    const { nodes } = this.#components;
+    const coordinator = this.#progress()?.coordinator;
+    return nodes.all().some((node) => node === coordinator && node !== nodes.self && nodes.isAlive(node));
   }
 
   #stored(): RestoreContent | undefined {
@@ -302,7 +325,7 @@ export class MeshRestore implements Service {
   }
 
   #progress(): RestoreProgress | undefined {
-    return this.#components.progress.current();
+    return this.#components.mesh.collection(restoreProgressCollection).get(MESH);
   }
 
   #requireProgress(): RestoreProgress {
@@ -313,7 +336,11 @@ export class MeshRestore implements Service {
   }
 
   #remaining(): Step[] {
-    return this.#progress()?.remaining ?? [];
+    return unfinishedRestore(this.#components.mesh)?.remaining ?? [];
+  }
+
+  async #update(change: Partial<RestoreProgress>, steps: readonly Step[] = this.#remaining()): Promise<void> {
+    await storeProgress(this.#components.mesh, { ...this.#requireProgress(), ...change }, steps);
   }
 }
 

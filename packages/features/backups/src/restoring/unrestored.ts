@@ -1,13 +1,13 @@
 // What the backups of a half-restored mesh hold besides the mesh itself.
 import { readFile } from "node:fs/promises";
+import type { ReadonlyDocument } from "@pi-controller/document";
 import { type BackupPart, savedNodeSchema } from "@pi-controller/feature/backup";
 import * as z from "zod";
 import type { Directory } from "../directory.ts";
 import { MAX_BACKUP_CHARACTERS } from "../format/backup-file.ts";
 import type { MeshContent } from "../format/mesh-content.ts";
 import type { LostNodes } from "../lost-nodes.ts";
-import type { RestoreProgress } from "../records.ts";
-import type { Progress } from "./progress.ts";
+import { type RestoreProgress, unfinishedRestore } from "../records.ts";
 
 export const UNRESTORED = "unrestored";
 const FETCH_TIMEOUT_MS = 30_000;
@@ -21,7 +21,7 @@ export const unrestoredSchema = z.object({
 });
 
 interface Components {
-  readonly progress: Pick<Progress, "unfinished">;
+  readonly mesh: ReadonlyDocument;
   readonly directory: Pick<Directory, "all" | "pathOf">;
   readonly isGenuine: (source: RestoreProgress["source"]) => boolean;
 }
@@ -30,17 +30,17 @@ interface Components {
 export function unrestoredPart({
   directory,
   isGenuine,
-  progress,
+  mesh,
 }: Components): BackupPart<z.infer<typeof unrestoredSchema>> {
   return {
     name: UNRESTORED,
     description: "What an unfinished restore has not brought back yet",
     schema: unrestoredSchema,
     async save() {
-      const restore = progress.unfinished();
-      if (restore === undefined || !isGenuine(restore.source)) return undefined;
-      const steps = restore.remaining.map(({ id, title }) => ({ id, title }));
-      const source = directory.all().find(({ sha256 }) => sha256 === restore.source.sha256);
+      const progress = unfinishedRestore(mesh);
+      if (progress === undefined || !isGenuine(progress.source)) return undefined;
+      const steps = progress.remaining.map(({ id, title }) => ({ id, title }));
+      const source = directory.all().find(({ sha256 }) => sha256 === progress.source.sha256);
       if (source === undefined || source.bytes > MAX_INNER_BYTES) return { steps };
       // A backup without the file is better than none.
       const path = await directory

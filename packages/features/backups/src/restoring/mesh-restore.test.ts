@@ -464,6 +464,21 @@ it("does not repeat a step that a node which held the founder for dead has finis
   expect(restore().status(mesh.caller()).state).toBe("done");
 });
 
+it("does not go on with its last part after a node which held the founder for dead has finished it", async () => {
+  const { begin, mesh, objects, wait } = await found(await backupOf(HOUSE));
+  await mesh.add("other");
+  objects.hanging.add("dusk");
+  await begin();
+  mesh.setSeenAs("pi", "dead", { by: "other" });
+  const secrets = { kitKey: kit.identity, password: TEST_PASSWORD };
+  await mesh.peer("other").features.backups.restore.continue(secrets, mesh.caller({ at: "other" }));
+  await wait(60_000);
+  expect(objects.present.delete("frost")).toBe(true);
+  objects.released.resolve();
+  await wait(60_000);
+  expect(objects.present.has("frost")).toBe(false);
+});
+
 it("erases the decrypted backup, and can be continued, if its token has expired before the first run", async () => {
   const { begin, continueWith, isOnCard, logIn, status } = await found(await backupOf(HOUSE));
   logIn.mockRejectedValue(new MeshError("UNAUTHENTICATED", "The token has expired"));

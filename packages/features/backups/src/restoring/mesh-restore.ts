@@ -256,11 +256,13 @@ export class MeshRestore implements Service {
     const ids = remaining.map(({ id }) => id);
     const work = { ids, layers, request, remark: (text: string) => void remarks.add(text) };
     const overtaken = new AbortController();
+    let storedIds = ids;
     const run = new RecoveryRun(this.#components, {
       sources: restoreSources(this.#components, work),
       steps: remaining,
       signal: AbortSignal.any([this.#stopping.signal, overtaken.signal]),
       store: async (steps) => {
+        storedIds = steps.filter(isOpen).map(({ id }) => id);
         await this.#update({ remarks: [...remarks] }, steps);
         await this.#eraseUsedSecrets(steps);
       },
@@ -269,7 +271,7 @@ export class MeshRestore implements Service {
     // A node that holds this one for dead may finish a step. Repeating it would undo what users have changed since.
     const unobserve = this.#components.mesh.collection(restoreStepsCollection).observe((changes) => {
       const gone = new Set(changes.flatMap(({ id, value }) => (value === undefined ? [id] : [])));
-      if (run.steps.some((step) => isOpen(step) && gone.has(hash("sha256", step.id))))
+      if (storedIds.some((id) => gone.has(hash("sha256", id))))
         overtaken.abort(new MeshError("ABORTED", "Another node has continued or dismissed the restore"));
     });
     try {

@@ -188,3 +188,11 @@ it.each(["views", "rules"])(
     expect(verdictOf(findings, ["shed"]).state).toBe("failed");
   },
 );
+
+it("fails for a refused rule, although an untried view has its name", () => {
+  const findings = [
+    { part: "views", name: "hall", problem: "there is no device named shed" },
+    { part: "rules", name: "hall", problem: "Its trigger is invalid" },
+  ];
+  expect(verdictOf(findings, ["shed"]).state).toBe("failed");
+});

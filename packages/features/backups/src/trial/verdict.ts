@@ -56,9 +56,9 @@ function isBeyondTrial({ isOperation, isTooLarge, part, refusal }: Finding): boo
 }
 
 /** Whether a finding is about the missing object, such as its history, or names it as the reason. */
-function needs({ name, part, problem }: Finding, { name: missing }: Finding): boolean {
-  // A view or rule may merely have the name of a device.
-  if (part === DEVICES && name === missing) return false;
+function needs({ name, part, problem }: Finding, { name: missing, part: missingPart }: Finding): boolean {
+  // A device belongs to no other object of its name, and nothing belongs to a view.
+  if (name === missing && (part === DEVICES || missingPart === "views")) return false;
   return missing !== undefined && (name === missing || problem.split(/[^\w-]+/).includes(missing));
 }
 

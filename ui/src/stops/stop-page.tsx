@@ -20,6 +20,7 @@ export function StopPage({ fragment }: { readonly fragment: string }) {
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   useEffect(() => {
     void stopAs(fragment).then(setOutcome);
+    StoppedPage.preload();
   }, []);
   if (outcome === null) return <StartPage title="Stopping all outputs…">{null}</StartPage>;
   if ("problem" in outcome) {

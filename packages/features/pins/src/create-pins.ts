@@ -261,7 +261,8 @@ function stopsOf(service: () => OwnerService | undefined) {
 }
 
 function stopConfirmations(
-  components: KnownStopsComponents & Omit<StopConfirmationsComponents, "activeStops" | "obeyStop">,
+  components: KnownStopsComponents &
+    Omit<StopConfirmationsComponents, "activeStops" | "obeyStop" | "ownerStarted">,
   pins: OwnPins,
 ): StopConfirmations {
   const known = new KnownStops(components);
@@ -269,6 +270,7 @@ function stopConfirmations(
     ...components,
     activeStops: () => known.ofMesh(),
     obeyStop: (stop) => pins.obeyStop(stop),
+    ownerStarted: () => pins.owner(),
   });
 }
 

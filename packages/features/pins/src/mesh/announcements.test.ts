@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { askPeer, decodeJson, encodeJson } from "@pi-controller/mesh";
+import { askPeer, decodeJson, encodeJson, neighbours } from "@pi-controller/mesh";
 import { simulatedSigner } from "@pi-controller/mesh/simulated";
 import { afterEach, expect, it, vi } from "vitest";
 import { witnessOf } from "../settings/witness.ts";
@@ -48,6 +48,18 @@ it("a mesh-wide stop is confirmed through a chain of nodes, and the asking node 
   expect((await stopAll()).unconfirmed).toEqual([]);
   expect(listAt(7).mesh).toMatchObject([{ reason: "smoke" }]);
   expect(networkOf(0).status().connections).toMatchObject([{ peer: nodeIdOf(1) }]);
+});
+
+it("all nodes of a mesh that is too large to be fully connected confirm a stop in its answer", async () => {
+  mesh = new GpioMesh({ hasRelays: true });
+  const ids = Array.from({ length: 40 }, (_, index) => nodeIdOf(index));
+  for (const index of ids.keys()) await mesh.begin(index);
+  for (const [index, id] of ids.entries())
+    for (const other of neighbours(id, ids)) if (other > id) await connect(index, ids.indexOf(other));
+  stallDisks();
+  expect((await stopAll()).unconfirmed).toEqual([]);
+  await mesh.run(1_000);
+  expect(listAt(39).unconfirmed).toEqual([]);
 });
 
 it("a mesh-wide stop gets round a link that has just been cut, and is confirmed in the answer", async () => {

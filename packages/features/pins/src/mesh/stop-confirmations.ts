@@ -26,6 +26,8 @@ export interface StopConfirmationsComponents extends Omit<AnnouncementsComponent
   readonly activeStops: () => readonly EmergencyStop[];
   /** See `EmergencyStops.obey`. */
   readonly obeyStop: (stop: EmergencyStop) => Promise<StopOutcome | undefined>;
+  /** Resolves once the owner of the pins has read its own files. */
+  readonly ownerStarted: () => Promise<unknown>;
   readonly random: Random;
 }
 
@@ -119,12 +121,16 @@ export class StopConfirmations implements Service {
 
   /** For a stop that has come from this node's disk or from the mesh document. Never rejects. */
   async #checkOwnOutputs(): Promise<void> {
-    const { network, obeyStop } = this.#components;
-    const stop = this.#newestStop();
-    if (stop !== undefined && !this.#safeUnder(stop).has(network.self)) {
+    const { network, obeyStop, ownerStarted } = this.#components;
+    try {
+      await ownerStarted();
+      const stop = this.#newestStop();
+      if (stop !== undefined && !this.#safeUnder(stop).has(network.self)) {
+        const outcome = await obeyStop(stop);
+        if (outcome !== undefined) this.#note(stop, network.self, outcome);
+      }
+    } catch {
       // The owner of the pins has logged the cause, and this node stays unconfirmed.
-      const outcome = await obeyStop(stop).catch(() => undefined);
-      if (outcome !== undefined) this.#note(stop, network.self, outcome);
     }
     this.#scheduleRepeat();
   }

@@ -140,7 +140,7 @@ export class OwnPins implements Service {
 
   /**
    * See `OwnerService.obeyStop`. A running owner calls the drivers before this returns. One that is starting obeys at once too,
-   * but knows all its outputs only when it is ready.
+   * but knows all its pins only when it is ready.
    *
    * @throws as `owner`
    */

@@ -338,6 +338,7 @@ export class GpioMesh {
       ...witnessing,
       activeStops: () => new KnownStops(components).ofMesh(),
       obeyStop: (stop) => service.obeyStop(stop),
+      ownerStarted: async () => {},
     });
     const gpio = gpioUseCases({ ...components, confirmations });
     procedures.add([
